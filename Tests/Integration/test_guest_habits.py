@@ -12,7 +12,7 @@ import pytest
 from lab import run, within
 from lab.commands import happens
 from lab.guest import FileGuest, Guest, disk_xml
-from lab.resources import CARD, add, lost_with
+from lab.resources import CARD, add, lost_with, make_lan
 from lab.site import Site
 
 
@@ -139,8 +139,7 @@ def link(pool, host, *lines):
 
 def test_a_bridge_is_made_anew(pool):
     """Kind: running, but useless. A restart of networking leaves the taps on no bridge. That is reported, and then mended."""
-    for host in pool.hosts:
-        link(pool, host, "add br-lan up type bridge", "add uplink up master br-lan type veth peer name wall", "set wall up")
+    make_lan(pool, "br-lan", "uplink")
     guest = protect(Guest(pool, "web", f"<interface type='bridge'><source bridge='br-lan'/>{CARD}</interface>"))
     link(pool, "lab1", "delete br-lan")
     within(30, "the status says so", lambda: "no longer on the bridge br-lan" in pool.holdfast("status", on="lab2", check=False).stdout)

@@ -145,7 +145,7 @@ def test_slow_nas(pool):
         pool.virsh(host, "pool-autostart", folder.name)
         pool.virsh(host, "net-define /dev/stdin; net-start lan; net-autostart lan", input="<network><name>lan</name>"
                    "<forward mode='bridge'/><bridge name='lan0'/></network>")
-        ip(pool, host, "link add lan0 up type bridge")
+    resources.make_lan(pool, "lan0")
     web = FileGuest(pool, "web", f"<interface type='network'><source network='lan'/>{CARD}</interface>")
     run_all(pool, "lab1", [files, mail, web])
     pool.fault("power-off", "all")

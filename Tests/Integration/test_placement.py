@@ -6,9 +6,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from lab import TREE, expect, run, within
+from lab import TREE, expect, within
 from lab.guest import Guest
 from lab.pool import EmptyPool
+from lab.resources import make_lan, on_switch
 from lab.selection import repeats
 
 pytestmark = pytest.mark.pool(kind=EmptyPool)
@@ -54,20 +55,15 @@ def test_rules_hold_through_a_failure_and_are_mended(pool):
 
 
 def test_a_dead_uplink_is_avoided_and_left(pool):
-    def link(host, words):
-        run(*pool.on_network(host), "ip", "link", *words.split())
-
-    for host in pool.hosts:
-        for words in "add br-lan up type bridge", "add uplink up master br-lan type veth peer name wall", "set wall up":
-            link(host, words)
+    make_lan(pool, "br-lan")
     Guest(pool, "intranet", CARD).protect("lab3")
     time.sleep(5)
-    link("lab1", "set wall down")
+    on_switch(pool, "link set br-lan-lab1 down")
     within(20, "the check names it", lambda: "br-lan has lost its uplink on lab1" in pool.holdfast("pool", "check", "--vms", check=False).stdout)
     pool.power_off("lab3")
     wait_for_places(pool, intranet="lab2")
-    link("lab1", "set wall up")
-    link("lab2", "set wall down")
+    on_switch(pool, "link set br-lan-lab1 up")
+    on_switch(pool, "link set br-lan-lab2 down")
     within(30, "it is alerted", lambda: pool.alerted("machine-cut-off", "br-lan"))
     wait_for_places(pool, intranet="lab1")
 

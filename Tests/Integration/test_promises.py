@@ -111,7 +111,7 @@ def test_the_certificate_of_the_consoles_expires(pool):
     pool.wait_until_whole()
     Guest(pool, "desk", "<graphics type='vnc' autoport='yes' listen='0.0.0.0'/>").at_work("lab1").ask("test-failover")
     sign(0)
-    within(30, "the promise is taken back", lambda: "expired certificate" in stays_down(pool, "lab1").get("desk", ""))
+    within(90, "the promise is taken back", lambda: "has expired" in stays_down(pool, "lab1").get("desk", ""))
 
 
 class OwnDisk(EmptyPool):
@@ -149,7 +149,7 @@ def test_a_host_whose_system_disk_has_died(pool):
     Guest(pool, "crm").at_work("lab2")
     pool.break_system_disk()
     shows(pool, "system-disk-failed", on="lab2", seconds=60)
-    assert "system disk" in stays_down(pool, "lab2", on="lab2")["crm"]
+    within(90, "the promise is taken back", lambda: "cannot start any domain" in stays_down(pool, "lab2", on="lab2").get("crm", ""))
     pool.holdfast("host", "maintenance", "on", "lab1", "--no-wait", on="lab2")
     within(90, "wiki runs on lab2", lambda: [pool.vm("wiki", "lab2").get(key) for key in ("host", "state")] == ["lab2", "running"])
 

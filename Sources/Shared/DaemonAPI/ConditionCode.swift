@@ -176,7 +176,6 @@ extension Condition {
         case duplicateMAC = "duplicate-mac"
         case nfsMount = "nfs-mount"
         case shortDiskWait = "short-disk-wait"
-        case diskOnDRBD = "disk-on-drbd"
         case untriedStorage = "untried-storage"
         case vmNotChecked = "vm-not-checked"
         case vmUnprotected = "vm-unprotected"

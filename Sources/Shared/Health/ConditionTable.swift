@@ -1317,15 +1317,6 @@ extension Condition.Kind {
             remedy: "Give one of them another address with 'virsh edit' on its home."
         ),
         Self(
-            .diskOnDRBD,
-            .critical,
-            "{vm} has its disk {disk} on DRBD that the pool has not set up",
-            consequence:
-                "With DRBD's defaults, a secondary that was cut off calls itself up to date. A restart there"
-                + " boots from old data.",
-            remedy: "Move the disk with 'holdfast vm move-disk {vm}', or run 'holdfast vm release {vm}'."
-        ),
-        Self(
             .untriedStorage,
             .critical,
             "{vm} has its disk {disk} on a shared file system that Holdfast has never been tried with",

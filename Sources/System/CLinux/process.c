@@ -137,6 +137,13 @@ int hf_access_as(uint32_t user, uint32_t group, const char *path, int mode) {
     return ask.result;
 }
 
+void hf_use_files_as(uint32_t user, uint32_t group) {
+    syscall(SYS_setfsgid, group);
+    syscall(SYS_setfsuid, user);
+}
+
+void hf_use_files_as_self(void) { hf_use_files_as(geteuid(), getegid()); }
+
 /* Runs in the forked child of a threaded program, so only async-signal-safe calls are allowed. */
 static void run_child(const struct hf_spawn *spawn, int report) {
     int error = 0;

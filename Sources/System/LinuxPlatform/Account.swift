@@ -3,7 +3,7 @@ import CLinux
 /// A user and a group, for work that must not have root's rights.
 package struct Account: Sendable {
     package let user: UInt32
-    let group: UInt32
+    package let group: UInt32
 
     /// The values are those of access(2).
     package enum Use: Int32 {
@@ -21,6 +21,15 @@ package struct Account: Sendable {
         // The string lives during the call.
         let result = unsafe hf_access_as(user, group, path, use.rawValue)
         return result == 0 ? nil : SystemError("access", path, result: result)
+    }
+
+    /// Runs `body` while this thread uses files as this user, for a file server that does not trust root.
+    ///
+    /// The corresponding C functions are `setfsuid` and `setfsgid`.
+    package func usingFiles<Value>(_ body: () throws(SystemError) -> Value) throws(SystemError) -> Value {
+        hf_use_files_as(user, group)
+        defer { hf_use_files_as_self() }
+        return try body()
     }
 
     /// `holdfast-net`, which speaks HTTP and SMTP, or else `nobody`; nil unless this process is root's.

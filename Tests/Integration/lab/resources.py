@@ -53,10 +53,22 @@ def new_port(pool):
     return port, {"port taken": take}
 
 
-def new_bridge(pool):
-    name = f"br{next(NUMBERS)}"
+def on_switch(pool, *commands):
+    run(*pool.on_array, "ip", "-batch", "-", input="\n".join(commands) + "\n")
+
+
+def make_lan(pool, bridge, uplink=None, mtu=1500):
+    """Gives each host the bridge, with a cable to a switch for the guests. There, the cable's port is BRIDGE-HOST."""
+    uplink = uplink or f"{bridge}u"
+    on_switch(pool, f"link add {bridge} up mtu {mtu} type bridge")
+    pool.undoings.append(lambda: on_switch(pool, f"link del {bridge}"))
     for host in pool.hosts:
-        ip(pool, host, f"link add {name} up type bridge")
+        on_switch(pool, f"link add {bridge}-{host} up mtu {mtu} master {bridge} type veth peer name {uplink} netns hfl-{pool.name}-{host}")
+        ip(pool, host, f"link add {bridge} up type bridge", f"link set {uplink} mtu {mtu} master {bridge} up")
+
+
+def new_bridge(pool):
+    make_lan(pool, name := f"br{next(NUMBERS)}")
     return name, {"no bridge": lambda host: ip(pool, host, f"link del {name}"),
                   "bridge down": lambda host: ip(pool, host, f"link set {name} down"),
                   "not a bridge": lambda host: ip(pool, host, f"link del {name}", f"link add {name} type veth peer name {name}p")}

@@ -84,6 +84,7 @@ final class MemoryHypervisor: HypervisorDriver {
     var inspection: Inspection { Inspection() }
     var checks: DriverChecks { DriverChecks() }
     func track(counters: [String: Int64]) {}
+    func track(segments: SegmentPlan) {}
     var volumes: [String: VolumePlace] { [:] }
     var hasInspectedAll: Bool { true }
 

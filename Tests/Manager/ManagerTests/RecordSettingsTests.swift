@@ -23,6 +23,7 @@ struct RecordSettingsTests {
             "on-uplink-loss": "stay",
             "test-failover-after": "never", "acknowledged-warnings": "softdog",
             "host-crash-window": "off", "floating-addresses": "10.0.0.9",
+            "shared-devices": "/dev/nbd0,/dev/drbd*", "unprobed-networks": "br0",
         ])
         change.alerts = mail(to: "a@x")
         #expect(Set(change.settings.keys) == Set(RecordSettings.keys))

@@ -86,7 +86,11 @@ struct PoolCreate: ParsableCommand {
         )
         pool.tokens = [token.record]
         let settings = try setup.fit(into: pool)
-        let proposal = (["A new pool:"] + HostSetup.proposal(settings)).joined(separator: "\n")
+        let probe = [
+            "Each host will probe the VMs' networks from a further MAC address. If port security or your provider",
+            "forbids that, run 'holdfast pool set unprobed-networks=all' before you protect a VM.",
+        ]
+        let proposal = (["A new pool:"] + HostSetup.proposal(settings) + probe).joined(separator: "\n")
         if let warning = settings.statefile.source.address.path.flatMap(LocalDisk.warning) {
             output.note(warning)
         }

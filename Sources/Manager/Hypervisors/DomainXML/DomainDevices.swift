@@ -1,3 +1,5 @@
+import ManagerAPI
+
 package struct DomainDisk: Sendable {
     package let tree: XMLTree
 
@@ -93,6 +95,18 @@ extension DomainXML {
         let shared = devices.all("interface").filter { HostDevice($0) == nil }
         return shared.compactMap { $0["source"]?.attributes }.compactMap {
             $0["network"] ?? $0["bridge"] ?? $0["dev"]
+        }
+    }
+
+    /// As `GuestNeeds.probedSegments`.
+    package var segments: [String] {
+        devices.all("interface").filter { HostDevice($0) == nil }.flatMap { interface -> [String] in
+            let source = interface["source"]?.attributes ?? [:]
+            guard let network = source["network"] ?? source["bridge"] ?? source["dev"] else { return [] }
+            let tagged = interface.vlanTags.map { NetworkSegment(network: network, vlan: $0) }
+            return
+                (tagged.isEmpty ? [NetworkSegment(network: network, portGroup: source["portgroup"])] : tagged)
+                .map(\.name)
         }
     }
 

@@ -66,12 +66,12 @@ package enum DomainSchema {
             "", .holdfast,
             "memory memnode nodemask device path log rom script filterref portForward local listen"
         ),
-        ("", .holdfast, "gl binary server cid adapter partition"),
+        ("", .holdfast, "gl binary server cid adapter partition vlan"),
         ("", .libvirt, "type firmware driver model profile"),
         ("", .notChecked, "vcpusched iothreadsched emulatorsched cachetune memorytune reservations pagesize"),
         (
             "", .notChecked,
-            "virtualport vlan backenddomain certificate database idmap block char interface"
+            "virtualport backenddomain certificate database idmap block char interface"
         ),
         ("", .notChecked, "root init initarg initenv initdir inituser initgroup"),
         ("disk=", .holdfast, "file block dir network volume nvme vhostuser vhostvdpa"),

@@ -33,8 +33,8 @@ package enum HostNeed: Hashable, Sendable {
     /// A size of 0 is the host's default.
     case hugePages(sizeMiB: Int, totalMiB: Int)
     case securityModel(String)
-    /// If the host encrypts consoles of this type, `vnc` or `spice`, their certificates must be valid.
-    case consoleCertificates(String)
+    /// A storage counter of `DiskHomes.File`, in this host's directory of the image.
+    case counter(directory: String, id: String)
     /// One of `DomainXML.claims`, which no other domain on the host may have.
     case claim(String)
 
@@ -68,7 +68,7 @@ package struct ListeningPort: Hashable, Sendable, CustomStringConvertible {
 extension DomainXML {
     var allDevices: [XMLTree] { tree["devices"]?.children ?? [] }
     private var interfaces: [XMLTree] { allDevices.filter { $0.name == "interface" } }
-    private var consoles: [XMLTree] { allDevices.filter { $0.name == "graphics" } }
+    var consoles: [XMLTree] { allDevices.filter { $0.name == "graphics" } }
 
     /// The elements that can have the type and the source of a character device.
     var characterEnds: [XMLTree] {
@@ -82,9 +82,6 @@ extension DomainXML {
         needs += ties.map(HostNeed.device) + pathNeeds + networkNeeds + helpers
         needs += secrets.map(HostNeed.secret) + ports.map(HostNeed.port) + claims.map(HostNeed.claim)
         needs += allDevices.filter { $0.name == "emulator" }.map { .emulator($0.text.trimmed) }
-        needs += allDevices.filter { $0.name == "graphics" }.compactMap { $0.attributes["type"] }.map(
-            HostNeed.consoleCertificates
-        )
         let pins = (tree.all("vcpu") + (tree["cputune"]?.children ?? [])).map { $0.attributes["cpuset"] }
         if let cpu = DomainXML.highest(in: pins) { needs.append(.processor(cpu)) }
         let nodes =

@@ -1,7 +1,6 @@
 import FoundationEssentials
 import LinuxPlatform
 import ManagerAPI
-import MessageAuthentication
 import StorageAccess
 
 /// Looks whether this host has what domains need.
@@ -54,7 +53,10 @@ struct HostProbe: Sendable {
         case .path(let path):
             let isMissing = DiskImages.isMissing(path) && !StartChecks.isVolume(path)
             // Note the inode, because a mount can put another folder at the path.
-            let stamp = (try? FileStatus.of(path)).map { "\(DiskFile.Key($0))" }
+            let stamp = (try? FileStatus.of(path)).map { status in
+                let below = status.kind == .block ? DiskFile.home(of: path)?.below : nil
+                return "\(DiskFile.Key(status))" + (below?.joined() ?? "")
+            }
             return Outcome(obstacle: isMissing ? .missingPath(path: path) : nil, stamp: stamp)
         case .disk(let path, let isWritten, let isRelabeled):
             return disk(path, isWritten: isWritten, isRelabeled: isRelabeled)
@@ -84,7 +86,7 @@ struct HostProbe: Sendable {
             return Outcome(obstacle: HostProbe.obstacle(ofLink: name, isBridge: true), uplinks: [name])
         case .link(let name): return Outcome(obstacle: HostProbe.obstacle(ofLink: name), uplinks: [name])
         case .networkFilter(let name):
-            return lacking(connection.lacksNetworkFilter(name), .missingFilter(filter: name))
+            return Outcome(obstacle: missingFilter(name).map { .missingFilter(filter: $0) })
         case .address(let address):
             return lacking(HostPorts.lacks(address: address), .missingAddress(address: address))
         case .port(let port): return lacking(HostPorts.isTaken(port), .portInUse(port: "\(port)"))
@@ -94,8 +96,8 @@ struct HostProbe: Sendable {
                 let digest = value.flatMap { keyedDigest?(Array("secret \(name) ".utf8) + $0) }
                 return Outcome(stamp: digest ?? "")
             } catch { return Outcome(obstacle: .unreadableSecret(secret: name, error: error.description)) }
-        // Only `NeedMonitor` knows the other domains.
-        case .claim: return Outcome()
+        // Only `NeedMonitor` knows the other domains, and the counters.
+        case .claim, .counter: return Outcome()
         case .device(let device): return Outcome(obstacle: HostProbe.obstacle(of: device))
         case .processor(let number):
             let highest = DomainXML.highest(in: [SmallFile.firstLine(of: "/sys/devices/system/cpu/online")])
@@ -106,26 +108,25 @@ struct HostProbe: Sendable {
         case .hugePages(let size, let total):
             let free = HostProbe.hugeMiB(size, "free")
             return lacking(free < total, .hugePages(freeMiB: free, neededMiB: total))
-        case .consoleCertificates(let type): return Outcome(obstacle: expiredCertificate(of: type))
         case .securityModel(let name):
             let isLacking = !securityModels.isEmpty && !securityModels.contains(name)
             return lacking(isLacking, .missingSecurityDriver(driver: name))
         }
     }
 
-    /// Finds an expired console certificate, with which QEMU does not start.
-    ///
-    /// A trial would find it only on the next day.
-    private func expiredCertificate(of console: String) -> HostObstacle? {
-        guard settings["\(console)_tls"] == "1" else { return nil }
-        let folder =
-            settings["\(console)_tls_x509_cert_dir"] ?? ["/etc/pki/libvirt-\(console)"].first(
-                where: SmallFile.exists
-            ) ?? settings["default_tls_x509_cert_dir"] ?? "/etc/pki/qemu"
-        let expired = ["server-cert.pem", "ca-cert.pem"].map { folder + "/" + $0 }.first {
-            (try? SmallFile.read($0, limit: 1 << 20)).map(X509Certificate.hasExpired) == true
+    /// The first filter that libvirt lacks among this one and those that it refers to.
+    private func missingFilter(_ name: String) -> String? {
+        var (open, seen) = ([name], Set<String>())
+        while let next = open.popLast() {
+            guard seen.insert(next).inserted else { continue }
+            do throws(LibvirtError) {
+                guard let text = try connection.text(ofNetworkFilter: next) else { return next }
+                open +=
+                    (try? XMLTree(parsing: text))?.all("filterref").compactMap { $0.attributes["filter"] }
+                    ?? []
+            } catch {}
         }
-        return expired.map { .expiredCertificate(path: $0) }
+        return nil
     }
 
     private func pipe(_ path: String, isRelabeled: Bool) -> Outcome {
@@ -186,8 +187,7 @@ struct HostProbe: Sendable {
         else { return Outcome(obstacle: .inactiveNetwork(network: name)) }
         let (groups, bridge) = (tree.all("portgroup"), tree["bridge"]?.attributes["name"])
         let cards = tree["forward"]?.children.compactMap { $0.attributes["dev"] } ?? []
-        // libvirt's own bridges have no cable.
-        let isOwn = [nil, "nat", "route", "open"].contains(tree["forward"]?.attributes["mode"])
+        let isOwn = tree.isHostOnlyNetwork
         var outcome = Outcome(uplinks: isOwn ? [] : bridge.map { [$0] } ?? cards)
         outcome.isLocal = isOwn
         let isPlain = ([tree] + groups).allSatisfy { $0["virtualport"] == nil }

@@ -14,6 +14,17 @@ final class Inspector: Sendable {
         case ownDomain(uuid: String)
     }
 
+    /// What the last inspection of a VM has found against its start.
+    private struct Findings {
+        let definitionHash: String
+        let obstacles: [HostObstacle]
+        /// Why the disks are not known to be the VM's.
+        let unknown: UnknownCause?
+        let lane: String
+        /// When the inspection began.
+        let at: MonotonicInstant
+    }
+
     private struct SharedState {
         var knowledge = DiskKnowledge()
         var vms: [String: TrackedVM] { knowledge.vms }
@@ -22,9 +33,10 @@ final class Inspector: Sendable {
         var unregistered: Set<String> = []
         var files: [String: [String]] = [:]
         var inspection = Inspection()
-        /// By UUID: what the last inspection has found against the VM's start, and when it began.
-        var findings: [String: (definitionHash: String, obstacles: [HostObstacle], at: MonotonicInstant)] =
-            [:]
+        /// By UUID.
+        var findings: [String: Findings] = [:]
+        /// By UUID: the shared file systems that can hang the VM's inspection, and no other VM's.
+        var lanes: [String: String] = [:]
         /// By UUID: since when an inspection has been due because of a change.
         var dueSince: [String: MonotonicInstant] = [:]
 
@@ -50,8 +62,9 @@ final class Inspector: Sendable {
         }
 
         var subjects: [Subject: String] {
-            let all = vms.keys.map { Subject.vm(uuid: $0) } + ownDomains.keys.map { .ownDomain(uuid: $0) }
-            return Dictionary(uniqueKeysWithValues: (all + [.unmanagedGuests]).map { ($0, "") })
+            let others = ownDomains.keys.map { Subject.ownDomain(uuid: $0) } + [.unmanagedGuests]
+            let all = vms.keys.map { (Subject.vm(uuid: $0), lanes[$0] ?? "") } + others.map { ($0, "") }
+            return Dictionary(uniqueKeysWithValues: all)
         }
 
         /// `files` is nil while they have not been looked at.
@@ -66,6 +79,7 @@ final class Inspector: Sendable {
     /// Held while new VMs are registered, so that a second caller waits for them too.
     private let registering = Mutex(())
     let needMonitor: NeedMonitor
+    let storage: StorageChecks
     private let rbd: RBDMonitor
     private let prober = Prober<Subject, Never>(name: "hf-inspect", batchLimit: 1)
     private let monitor: LibvirtMonitor
@@ -78,17 +92,29 @@ final class Inspector: Sendable {
     /// The time limit for looking at files, so that one VM's dead file server does not block other starts.
     private static let registerTimeout = TimeSpan.seconds(3)
 
-    init(monitor: LibvirtMonitor, rbd: RBDMonitor, _ settings: DriverSettings, runDirectory: String?) {
+    init(
+        monitor: LibvirtMonitor,
+        rbd: RBDMonitor,
+        _ settings: DriverSettings,
+        runDirectory: String?,
+        hostName: String = ""
+    ) {
         self.rbd = rbd
         self.monitor = monitor
         self.ownStore = settings.directory
         self.runDirectory = runDirectory
-        needMonitor = NeedMonitor(monitor: monitor, keyedDigest: settings.keyedDigest)
+        storage = StorageChecks(hostName: hostName, runDirectory: runDirectory)
+        needMonitor = NeedMonitor(
+            monitor: monitor,
+            counters: storage.counters,
+            keyedDigest: settings.keyedDigest
+        )
         prober.start { [weak self] subjects, report in
             guard let self, let connection = monitor.connection else { return }
             for subject in subjects { report(subject, nil, probe(subject, connection)) }
         }
         needMonitor.begin(runDirectory: runDirectory) { [weak self] in self?.checkAgain($0) }
+        storage.counters.begin { [weak self] in self?.checkAgain($0) }
     }
 
     /// Returns when the subject is due again.
@@ -121,12 +147,13 @@ final class Inspector: Sendable {
             let obstacles = found.obstacles + others.compactMap(\.self)
             func result(_ kinds: [CheckKind?], comparedAt: MonotonicInstant) -> DriverChecks.Dated {
                 let obstacle = obstacles.first { kinds.contains($0.check) }
+                let otherwise = (kinds == [.disks] ? found.unknown : nil).map(CheckResult.unknown) ?? .passed
                 let at = max(found.at, min(comparedAt, dueSince[uuid] ?? comparedAt))
-                return DriverChecks.Dated(obstacle.map(CheckResult.failed) ?? .passed, at: at)
+                return DriverChecks.Dated(obstacle.map(CheckResult.failed) ?? otherwise, at: at)
             }
             all[uuid] = DriverChecks.VM(
                 definitionHash: found.definitionHash,
-                disks: result([.disks], comparedAt: compared.files),
+                disks: result([.disks], comparedAt: compared.files[found.lane] ?? .distantPast),
                 network: result([.network], comparedAt: compared.others),
                 start: result([.start, .capacity, nil], comparedAt: compared.others)
             )
@@ -154,6 +181,7 @@ final class Inspector: Sendable {
     func close() {
         prober.close()
         needMonitor.close()
+        storage.counters.close()
     }
 
     func track(_ vms: [TrackedVM], disks: PoolDisks) {
@@ -161,6 +189,7 @@ final class Inspector: Sendable {
         let uuids = Set(vms.map(\.uuid))
         needMonitor.track(uuids, waiting: waiting)
         rbd.keep(uuids)
+        storage.track(vms, running: disks.running)
         let changed = shared.withLock { shared in
             shared.knowledge.pool = disks
             let former = exchange(&shared.knowledge.vms, with: Dictionary(vms.map { ($0.uuid, $0) }) { $1 })
@@ -170,6 +199,7 @@ final class Inspector: Sendable {
                 shared.changes.count += 1
                 guard former[vm.uuid]?.definition != vm.definition else { continue }
                 shared.unregistered.insert(vm.uuid)
+                shared.lanes[vm.uuid] = DiskImages.lane(of: vm.storages)
             }
 
             for uuid in former.keys where shared.vms[uuid] == nil {
@@ -179,6 +209,8 @@ final class Inspector: Sendable {
                 shared.inspection.note(uuid, Mobility())
                 shared.inspection.note(uuid, conditions: [])
                 shared.findings[uuid] = nil
+                shared.lanes[uuid] = nil
+                storage.counters.release(uuid)
                 shared.dueSince[uuid] = nil
                 shared.changed.remove(uuid)
                 for path in shared.files.removeValue(forKey: uuid) ?? [] {
@@ -358,6 +390,7 @@ final class Inspector: Sendable {
         to vm: TrackedVM,
         _ recorded: DomainXML,
         runsHere: Bool,
+        storageNeeds: [HostNeed],
         _ connection: LibvirtConnection
     )
         -> [HostObstacle]
@@ -370,7 +403,7 @@ final class Inspector: Sendable {
             domain: vm.hookProvidesDisks ? domain.withoutHostDisks : domain,
             connection: connection
         )
-        var needs = checks.domain.hostNeeds + (runsHere ? [] : checks.fileNeeds)
+        var needs = checks.domain.hostNeeds + (runsHere ? [] : checks.fileNeeds) + storageNeeds
         if vm.hookProvidesDisks { needs += domain.secrets.map(HostNeed.secret) }
         needs += checks.placed.all.filter(\.disk.isWritable).map { .overlays(of: $0.path) }
         let unmet = needMonitor.obstacles(among: needs, of: vm, connection)
@@ -389,12 +422,18 @@ final class Inspector: Sendable {
         // Noted first, because the other checks read the disks and may hang.
         note(volumes)
         rbd.track(vm, disks: checks?.rbdDisks ?? [])
-        let obstacles =
-            domain.map { self.obstacles(to: vm, $0, runsHere: runsHere, connection) }
+        let placed = checks?.placed
+        let needs = placed.map { storage.needs(of: vm, $0, runsHere: runsHere) } ?? []
+        var obstacles =
+            domain.map { self.obstacles(to: vm, $0, runsHere: runsHere, storageNeeds: needs, connection) }
             ?? [.definitionRefused(error: "it cannot be read")]
-        let files = checks?.placed.files(of: vm) ?? []
-        var homes = runsHere ? vm.ownRun : nil
-        if homes != nil { homes?.files = checks?.placed.homes ?? [:] }
+        let files = placed?.files(of: vm) ?? []
+        let (stored, homes) =
+            checks.map { storage.inspect(vm, $0, snapshot: monitor.snapshot) } ?? (.passed, nil)
+        // Another file at the path explains itself better than its counter, but only the emulator shows one.
+        if let obstacle = stored.obstacle { obstacles.insert(obstacle, at: runsHere ? 0 : obstacles.count) }
+        let unknown: UnknownCause? = if case .unknown(let cause) = stored { cause } else { nil }
+        let lane = needMonitor.lane(of: vm.uuid) ?? ""
         let isSaved = !runsHere && connection.hasManagedSave(vm.uuid)
         let serials =
             domain?.firmwareFiles(vm.firmware, ownStore: ownStore).map { ($0.path, $0.bestSerial) } ?? []
@@ -412,8 +451,15 @@ final class Inspector: Sendable {
             shared.register(vm, paths: domain?.diskPaths(volumes: volumes) ?? [], files: files)
             shared.inspection.note(vm.uuid, homes: homes, isSaved: isSaved)
             shared.inspection.note(vm.uuid, mobility ?? Mobility())
-            shared.findings[vm.uuid] = (vm.definitionHash, obstacles, begun)
-            shared.dueSince[vm.uuid] = nil
+            shared.findings[vm.uuid] = Findings(
+                definitionHash: vm.definitionHash,
+                obstacles: obstacles,
+                unknown: unknown,
+                lane: lane,
+                at: begun
+            )
+            shared.lanes[vm.uuid] = lane
+            if shared.dueSince[vm.uuid] ?? begun <= begun { shared.dueSince[vm.uuid] = nil }
             for path in shared.files.updateValue(serials.map(\.0), forKey: vm.uuid) ?? [] {
                 shared.inspection.firmware[path] = nil
             }

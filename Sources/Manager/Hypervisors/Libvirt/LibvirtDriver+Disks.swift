@@ -77,7 +77,11 @@ extension LibvirtDriver {
                 }
             }
             let placed = checks?.placed ?? PlacedDisks(domain, volumes: [:])
-            return placed.verdict(inspector.knowledge(nil), isIncoming: isIncoming)
+            return placed.verdict(
+                inspector.knowledge(nil),
+                storage: inspector.storage,
+                isIncoming: isIncoming
+            )
         }
         // Skip the check of RBD clients for a migration, whose source has the same images open.
         guard case .checked = verdict, !isIncoming, inspector.definition(of: domain.uuid) != nil else {
@@ -95,8 +99,10 @@ extension LibvirtDriver {
 }
 
 extension PlacedDisks {
-    func verdict(_ knowledge: DiskKnowledge, isIncoming: Bool) -> DiskVerdict {
-        if let mismatch = mismatch(knowledge) { return .refused("this host \(mismatch)") }
+    func verdict(_ knowledge: DiskKnowledge, storage: StorageChecks? = nil, isIncoming: Bool) -> DiskVerdict {
+        if let mismatch = mismatch(knowledge) ?? storage?.copy(self, knowledge) {
+            return .refused("this host \(mismatch)")
+        }
         // Check migrations too: they open the disks that the source's libvirt names, which can be old.
         if knowledge.vms[uuid] != nil, let hold = leftDisk(knowledge) ?? overlay(knowledge) {
             return .refused("\(hold); \(hold.remedy(home: isIncoming ? "its home" : "this host"))")

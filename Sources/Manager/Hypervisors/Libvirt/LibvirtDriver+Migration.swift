@@ -37,27 +37,28 @@ extension LibvirtDriver {
     }
 
     /// Throws `preparing` until this host's logical volumes of an incoming VM are current, and its
-    /// paths are known to lead to its devices.
+    /// paths are known to lead to its disks.
     private func awaitVolumes(of definition: DomainXML, _ order: GuestSpec) throws(HypervisorError) {
         let uuid = definition.uuid
-        guard definition.mayNeedActivation else { return }
+        guard definition.disks.contains(where: { $0.path != nil || $0.volume != nil }) else { return }
         if case .done(order.orderID, let result) = activations.states.withLock({ $0[uuid] }) {
             activations.states.withLock { $0[uuid] = nil }
             return try result.get()
         }
         if let connection = monitor.connection, !activations.isBusy(uuid) {
             activations.states.withLock { $0[uuid] = .busy }
-            queue.add { [activations, inspector, monitor] in
+            queue.add { [activations, inspector, changed] in
                 let result = Result { () throws(HypervisorError) in
                     let checks = StartChecks(domain: definition, connection: connection)
                     try checks.activateDisks(of: order.name)
-                    guard let mismatch = checks.placed.mismatch(inspector.knowledge(connection)) else {
-                        return
-                    }
+                    let (placed, knowledge) = (checks.placed, inspector.knowledge(connection))
+                    guard
+                        let mismatch = placed.mismatch(knowledge) ?? inspector.storage.copy(placed, knowledge)
+                    else { return }
                     throw .failed(name: order.name, reason: "this host \(mismatch)")
                 }
                 activations.states.withLock { $0[uuid] = .done(orderID: order.orderID, result) }
-                monitor.refresh()
+                changed()
             }
         }
         throw .preparing(name: order.name, reason: "its disks are being checked")
@@ -96,6 +97,9 @@ extension LibvirtDriver {
                 let state = try connection.text(of: uuid, .state)
                 let open = emulator.openDisks(state: try? DomainXML(state), connection)
                 if let reason = open?.migrationObstacle { throw LibvirtError(.refused, reason.description) }
+                if let disk = emulator.replacedDisk(state: state, connection) {
+                    throw LibvirtError(.refused, "the destination \(HostObstacle.replacedImage(disk: disk))")
+                }
                 // Remove the snapshots' metadata, or libvirt does not migrate. The next home gets it from the
                 // record.
                 let history = try connection.history(of: uuid)

@@ -103,7 +103,13 @@ extension LibvirtDriver {
             let checks = StartChecks(domain: definition, connection: connection)
             let result = Result { () throws(HypervisorError) in
                 let knowledge = inspector.knowledge(connection)
-                let xml = try checks.prepare(order, firmware: firmware, knowledge: knowledge, media: media)
+                let xml = try checks.prepare(
+                    order,
+                    firmware: firmware,
+                    knowledge: knowledge,
+                    storage: inspector.storage,
+                    media: media
+                )
                 guard connection.isAlive else { throw LibvirtDriver.brokenConnection(before: order.name) }
                 guard race.pass() else {
                     let reason =
@@ -217,6 +223,8 @@ extension LibvirtDriver {
                 }
             } catch {
                 if run.stuck == nil { run.step = .failing(error) }
+                // The fault may be the host's, and so concern other VMs too.
+                trials.change { $0.test.dueAt = min($0.test.dueAt, run.changedAt) }
             }
             // Ask for a new list; only a list that begins after this call counts.
             monitor.refresh()

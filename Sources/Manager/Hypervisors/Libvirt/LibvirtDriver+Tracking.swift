@@ -62,13 +62,18 @@ extension LibvirtDriver {
 
     package func track(processors: [String: String]) { inspector.track(processors: processors) }
 
-    package func track(counters: [String: Int64]) {}
+    package func track(counters: [String: Int64]) { inspector.storage.counters.track(reported: counters) }
+
+    package func track(segments plan: SegmentPlan) { segments.track(plan) }
 
     package var checks: DriverChecks {
         var checks = DriverChecks()
         checks.vms = inspector.checks(
             failedTrials: trials.shared.withLock { $0.failures.filter { runs[$0.key] == nil } }
         )
+        checks.testDomain = lastTestDomain()
+        checks.counters = inspector.storage.counters.written
+        segments.add(to: &checks)
         return checks
     }
 

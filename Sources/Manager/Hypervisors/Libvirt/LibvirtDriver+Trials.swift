@@ -60,12 +60,23 @@ extension LibvirtDriver {
 
     package func abortTrial() {
         trials.shared.withLock { $0.isAborted = true }
+        killStandIn()
+    }
+
+    private func killStandIn() {
         // Check the UUID before the kill, because an old pid file can name any process.
         guard let pid = emulator.process(of: StandIn.name)?.pid else { return }
         Emulator.kill(Emulator.process(pid, uuid: trials.uuid))
     }
 
     package var lastTrial: TrialOutcome { trials.shared.withLock { $0.outcome } }
+
+    /// As `DriverChecks.testDomain`; an emulator that hangs is killed, so that its start fails.
+    func lastTestDomain() -> DriverChecks.Dated? {
+        let test = trials.shared.withLock { $0.test }
+        if let begun = test.begunAt, clock.now() - begun > LibvirtDriver.trialLimit { killStandIn() }
+        return test.last
+    }
 
     /// Adds what trials, versions and drives show.
     func addFindings(to inspection: inout Inspection) {

@@ -26,7 +26,10 @@ package final class LibvirtDriver: HypervisorDriver {
     let trials: TrialRunner
     let media: MediaMonitor
     let rbd: RBDMonitor
+    let segments: SegmentMonitor
     let chores = Chores()
+    /// Wakes the manager.
+    let changed: @Sendable () -> Void
     /// The list that `runs` reflects, and its domains.
     var snapshot: LibvirtSnapshot?
     var known: [String: KnownDomain]?
@@ -89,6 +92,7 @@ package final class LibvirtDriver: HypervisorDriver {
     ) throws(HypervisorError) {
         self.address = address
         self.settings = settings
+        self.changed = changed
         files = DomainFiles(directory: settings.directory)
         emulator = Emulator(runDirectory: address.runDirectory, guestCgroup: settings.guestCgroup)
         do throws(SystemError) {
@@ -101,7 +105,13 @@ package final class LibvirtDriver: HypervisorDriver {
                 monitor: monitor,
                 rbd: rbd,
                 settings,
-                runDirectory: address.runDirectory
+                runDirectory: address.runDirectory,
+                hostName: address.migrationURI
+            )
+            segments = try SegmentMonitor(
+                monitor: monitor,
+                hostName: address.migrationURI,
+                digest: settings.keyedDigest
             )
             let silence = DiskVerdict.pending("its storage has not answered yet")
             diskChecks = try HookChecks(
@@ -137,6 +147,7 @@ package final class LibvirtDriver: HypervisorDriver {
         carrier.close()
         trials.change { $0.isClosed = true }
         media.close()
+        segments.close()
         rbd.close()
         for peer in peers.values { peer.close() }
         for runner in diskMoves.values { runner.close() }
@@ -270,6 +281,7 @@ package final class LibvirtDriver: HypervisorDriver {
             runs[id] = nil
             _ = lives[id]?.take(nil)
             if !run.isUnmanaged { files.remove(id) }
+            inspector.storage.counters.release(id)
             inspector.checkAgain(id)
             // Restore the state: libvirt has deleted the TPM of an adopted transient domain.
             for file in lives[id]?.state?.firmwareFiles(
@@ -281,6 +293,8 @@ package final class LibvirtDriver: HypervisorDriver {
             if let end = ending(of: run, now) { ends.append(end) }
         }
         rbd.follow(rbdRun)
+        let isStarting = runs.values.contains { $0.step == .creating }
+        trials.shared.withLock { $0.isStartingVMs = isStarting }
         if isNewList || runs.count != runCount { deactivateLeftDisks() }
         return ends
     }

@@ -124,6 +124,7 @@ extension DomainXML {
         needs.cpuModel = cpuModel
         needs.storages = storages + diskServers + volumes.compactMap(\.identity)
         needs.networks = networks
+        needs.segments = segments == needs.networks ? nil : segments
         func list(_ items: [String]) -> [String]? { items.isEmpty ? nil : items }
         needs.devices = list(ties.map(\.description))
         needs.migrationBlocker =

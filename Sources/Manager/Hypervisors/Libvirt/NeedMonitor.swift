@@ -11,12 +11,18 @@ import Synchronization
 /// An inspection is too costly to repeat often. But it notes the outcome of each `HostNeed`, and those are
 /// cheap, and shared by many VMs. Each duty has its own lane, because files and libvirt can hang.
 final class NeedMonitor: Sendable {
-    private enum Duty: String, CaseIterable { case needs, files, autostart, uplinks, taps }
+    private enum Duty: Hashable {
+        case needs, autostart, uplinks, taps
+        /// The files of the VMs that use the same shared file systems.
+        case files(lane: String)
+    }
 
     /// What the last inspection of a VM has found.
     struct Entry: Sendable {
         var outcomes: [HostNeed: HostProbe.Outcome]
         var isWantedOn: Bool
+        /// As `DiskImages.lane` names it.
+        var lane: String
     }
 
     /// What a running domain has for itself.
@@ -50,17 +56,25 @@ final class NeedMonitor: Sendable {
         var lostTaps: [String: TapMonitor.Tap] = [:]
         var secrets: [String: String] = [:]
         var sentences: [String] = []
-        var fileRounds = 0
+        /// By lane.
+        var fileRounds: [String: Int] = [:]
         /// When the last complete round of each duty began.
         var comparedAt: [Duty: MonotonicInstant] = [:]
+
+        var duties: [Duty: String] {
+            let all = [.needs, .autostart, .uplinks, .taps] + fileRounds.keys.map { Duty.files(lane: $0) }
+            return Dictionary(uniqueKeysWithValues: all.map { ($0, "\($0)") })
+        }
     }
 
     private let shared = Mutex(SharedState())
     private let prober = Prober<Duty, Never>(name: "hf-needs")
     private let monitor: LibvirtMonitor
     private let keyedDigest: KeyedDigest?
+    private let counters: CounterStore
 
-    init(monitor: LibvirtMonitor, keyedDigest: KeyedDigest?) {
+    init(monitor: LibvirtMonitor, counters: CounterStore, keyedDigest: KeyedDigest?) {
+        self.counters = counters
         self.monitor = monitor
         self.keyedDigest = keyedDigest
     }
@@ -70,12 +84,12 @@ final class NeedMonitor: Sendable {
         let owed = Mutex<Set<String>>([])
         let links = Mutex((Uplinks(), DomainJobs(folder: runDirectory)))
         let taps = Mutex(TapMonitor())
-        prober.track(Dictionary(uniqueKeysWithValues: Duty.allCases.map { ($0, $0.rawValue) }))
+        prober.track(shared.withLock { $0.duties })
         prober.start { [self] duties, report in
             let (duty, begun) = (duties[0], BootClock().now())
             switch duty {
             case .needs:
-                compare(changed) { need, _ in !need.isFile }
+                compare(changed, in: nil) { need, _ in !need.isFile }
                 count()
             case .taps:
                 let lost = taps.withLock {
@@ -84,9 +98,14 @@ final class NeedMonitor: Sendable {
                     }
                 }
                 shared.withLock { $0.lostTaps = lost }
-            case .files:
-                let round = shared.withLock { exchange(&$0.fileRounds, with: $0.fileRounds + 1) }
-                compare(changed) { need, entry in need.isFile && (entry.isWantedOn || round % 5 == 0) }
+            case .files(let lane):
+                let round = shared.withLock { shared in
+                    shared.fileRounds[lane]? += 1
+                    return shared.fileRounds[lane] ?? 0
+                }
+                compare(changed, in: lane) { need, entry in
+                    need.isFile && (entry.isWantedOn || round % 5 == 0)
+                }
             case .autostart: owed.withLock { startAwaited(&$0, changed) }
             case .uplinks:
                 let (uplinks, jobs) = links.withLock {
@@ -112,6 +131,11 @@ final class NeedMonitor: Sendable {
             shared.entries = shared.entries.filter { uuids.contains($0.key) }
             shared.waiting = waiting
             shared.pool = uuids
+            let lanes = Set(shared.entries.values.map(\.lane))
+            if lanes.count < shared.fileRounds.count {
+                shared.fileRounds = shared.fileRounds.filter { lanes.contains($0.key) }
+                prober.track(shared.duties)
+            }
             guard !shared.secrets.isEmpty else { return }
             let needs = Set(shared.entries.values.flatMap(\.outcomes.keys))
             shared.secrets = shared.secrets.filter { needs.contains(.secret($0.key)) }
@@ -123,9 +147,17 @@ final class NeedMonitor: Sendable {
         -> [HostObstacle]
     {
         let outcomes = needs.map(look(connection))
-        let entry = Entry(outcomes: Dictionary(zip(needs, outcomes)) { $1 }, isWantedOn: vm.isWantedOn)
+        let entry = Entry(
+            outcomes: Dictionary(zip(needs, outcomes)) { $1 },
+            isWantedOn: vm.isWantedOn,
+            lane: DiskImages.lane(of: needs.compactMap(\.path).map(Folder.resolved))
+        )
         shared.withLock { shared in
             shared.entries[vm.uuid] = entry
+            if shared.fileRounds[entry.lane] == nil {
+                shared.fileRounds[entry.lane] = 0
+                prober.track(shared.duties)
+            }
             for case (.network(let name, _), let outcome) in entry.outcomes {
                 if outcome.isLocal {
                     shared.localNetworks.insert(name)
@@ -140,9 +172,14 @@ final class NeedMonitor: Sendable {
         return outcomes.compactMap(\.obstacle)
     }
 
-    /// Since when the outcomes of all needs that are files, and of all others, are known to be current.
-    var comparedAt: (files: MonotonicInstant, others: MonotonicInstant) {
-        shared.withLock { ($0.comparedAt[.files] ?? .distantPast, $0.comparedAt[.needs] ?? .distantPast) }
+    func lane(of uuid: String) -> String? { shared.withLock { $0.entries[uuid]?.lane } }
+
+    /// Since when the outcomes of the files of each lane, and of all other needs, are known to be current.
+    var comparedAt: (files: [String: MonotonicInstant], others: MonotonicInstant) {
+        let times = shared.withLock { $0.comparedAt }
+        var files: [String: MonotonicInstant] = [:]
+        for case (.files(let lane), let at) in times { files[lane] = at }
+        return (files, times[.needs] ?? .distantPast)
     }
 
     func add(to inspection: inout Inspection) {
@@ -167,6 +204,7 @@ final class NeedMonitor: Sendable {
         if let probe = shared.withLock({ $0.probe }), probe.connection === connection { return probe }
         let probe = HostProbe(connection, keyedDigest: keyedDigest)
         shared.withLock { $0.probe = probe }
+        counters.use(emulatorAccount: probe.account)
         return probe
     }
 
@@ -178,7 +216,14 @@ final class NeedMonitor: Sendable {
             running[uuid] = former[uuid]?.text == texts.live ? former[uuid] : Holdings(texts.live)
         }
         shared.withLock { [running] in $0.running = running }
-        return { need in
+        return { [counters] need in
+            if case .counter(let directory, let id) = need,
+                let file = CounterFile(directory: directory, id: id)
+            {
+                return HostProbe.Outcome(
+                    stamp: counters.finding(of: file, age: CheckTimes.counterInterval).stamp
+                )
+            }
             guard let claim = need.claim,
                 let (uuid, holder) = running.first(where: { $0.value.claims.contains(claim) })
             else { return probe.outcome(of: need) }
@@ -189,12 +234,16 @@ final class NeedMonitor: Sendable {
         }
     }
 
-    private func compare(_ changed: (String) -> Void, where isDue: (HostNeed, Entry) -> Bool) {
+    private func compare(
+        _ changed: (String) -> Void,
+        in lane: String?,
+        where isDue: (HostNeed, Entry) -> Bool
+    ) {
         let entries = shared.withLock { $0.entries }
         guard !entries.isEmpty, let connection = monitor.connection else { return }
         let look = look(connection)
         var found: [HostNeed: HostProbe.Outcome] = [:]
-        for (uuid, entry) in entries {
+        for (uuid, entry) in entries where lane == nil || entry.lane == lane {
             for (need, former) in entry.outcomes where isDue(need, entry) {
                 let outcome = found[need] ?? look(need)
                 found[need] = outcome
@@ -273,12 +322,20 @@ extension HostNeed {
     /// Whether a probe of this need can hang with a file server.
     fileprivate var isFile: Bool {
         switch self {
-        case .path, .disk, .overlays, .folder, .pipe, .emulator: true
+        case .path, .disk, .overlays, .folder, .pipe, .emulator, .counter: true
         case .storagePool, .network, .bridge, .link, .tapName, .networkFilter, .address, .port, .secret,
             .device,
-            .program, .vhostUser, .processor, .memoryNode, .hugePages, .securityModel, .consoleCertificates,
+            .program, .vhostUser, .processor, .memoryNode, .hugePages, .securityModel,
             .claim:
             false
+        }
+    }
+
+    fileprivate var path: String? {
+        switch self {
+        case .path(let path), .overlays(let path), .folder(let path), .pipe(let path, _), .emulator(let path):
+            path
+        default: nil
         }
     }
 

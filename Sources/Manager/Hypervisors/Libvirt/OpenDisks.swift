@@ -98,6 +98,32 @@ extension DomainDisk {
 }
 
 extension Emulator {
+    /// The name of a written disk whose path no longer leads to the file that the emulator has open.
+    ///
+    /// `state` is libvirt's description of the running domain. The call may block.
+    func replacedDisk(state: String, _ connection: LibvirtConnection) -> String? {
+        guard let domain = try? DomainXML(state), let pid = process(of: domain.name)?.pid else { return nil }
+        let written = StartChecks(domain: domain, connection: connection).placed.written
+        let (files, paths) = (OpenFile.all(of: pid), Set(written.map { Folder.resolved($0.path) }))
+        // Leave other files that are only read alone, because the server of an ISO may hang.
+        let open = files.filter { $0.isReadWrite || paths.contains($0.path) }.compactMap {
+            DiskFile($0.link, use: .read)?.key
+        }
+        let replaced = written.first { _, _, path in
+            guard let status = DiskImages.freshStatus(of: path), [.regular, .block].contains(status.kind)
+            else {
+                return false
+            }
+            return !open.contains(DiskFile.Key(status))
+        }
+        // An emulator that is ending, or is changing its disks, proves nothing.
+        guard let replaced, !files.isEmpty, (try? connection.text(of: domain.uuid, .state)) == state,
+            Set(OpenFile.all(of: pid)) == Set(files),
+            openDisks(state: domain, connection)?.replaced[replaced.name] == nil
+        else { return nil }
+        return replaced.name
+    }
+
     /// Compares the running domain that `state` describes with its emulator; nil if that is not found.
     ///
     /// It may block.

@@ -32,6 +32,8 @@ struct PlacedDisks {
         }
     }
 
+    var written: [(disk: DomainDisk, name: String, path: String)] { all.filter { $0.disk.use != .read } }
+
     var files: [DiskFile] { all.flatMap { $0.disk.files(at: $0.path) } }
 
     /// The files of `vm` itself, whatever its paths lead to on this host.
@@ -52,10 +54,10 @@ struct PlacedDisks {
     /// As in `Inspection.localDisks`.
     var local: [String: DiskHomes.File] { found.filter { $1.localDevice != nil || $1.deviceID != nil } }
 
-    /// The files that only this VM writes, and all of its devices, by their names in `GuestNeeds.disks`.
+    /// The files that this VM writes, and all of its devices, by their names in `GuestNeeds.disks`.
     var homes: [String: DiskHomes.File] {
-        let written = Set(all.filter { $0.disk.use == .write }.map(\.name) + sharedData)
-        return found.filter { written.contains($0.key) || $0.value.device != nil }
+        let names = Set(written.map(\.name) + sharedData)
+        return found.filter { names.contains($0.key) || $0.value.device != nil }
     }
 
     private var found: [String: DiskHomes.File] {
@@ -76,8 +78,12 @@ struct PlacedDisks {
             guard let type = DiskImages.untriedType(of: path) else { continue }
             return .untriedFileSystem(disk: name, type: type)
         }
+        let mustBeShared = !vm.isHome && !isForced
+        if mustBeShared, let name = vm.localDevices.first { return .localDevice(disk: name) }
         for (name, found) in found.sorted(by: { $0.key < $1.key }) {
-            guard let recorded = homes.files[name], !recorded.admits(found, isHome: vm.isHome) else {
+            guard let recorded = homes.files[name] else { continue }
+            if recorded.admits(found, isHome: vm.isHome) {
+                if mustBeShared, recorded.isCopied(to: found) { return .copiedDevice(disk: name) }
                 continue
             }
             guard recorded.device == nil, found.device == nil else {

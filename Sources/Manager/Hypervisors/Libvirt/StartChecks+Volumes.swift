@@ -74,9 +74,6 @@ final class DiskActivations: Sendable {
 }
 
 extension DomainXML {
-    /// Whether a disk of the domain can be, or build on, one that a host must activate.
-    var mayNeedActivation: Bool { hasVolumes || disks.contains { $0.format == "qcow2" } }
-
     fileprivate var hasVolumes: Bool {
         disks.contains {
             $0.volume != nil || $0.path?.hasPrefix("/dev/") == true || $0.tree.attributes["type"] == "block"

@@ -59,14 +59,20 @@ struct StartChecks {
     }
 
     /// Puts the firmware state in place, makes sure that the disks are current, and returns the XML to start.
-    func prepare(_ order: GuestSpec, firmware: [FirmwareFile], knowledge: DiskKnowledge, media: MediaMonitor)
+    func prepare(
+        _ order: GuestSpec,
+        firmware: [FirmwareFile],
+        knowledge: DiskKnowledge,
+        storage: StorageChecks,
+        media: MediaMonitor
+    )
         throws(HypervisorError)
         -> String
     {
         try activateDisks(of: order.name)
         if let hold = placed.leftDisk(knowledge) { throw .held(name: order.name, hold) }
         if !order.overrides.trustsRecord {
-            if let wrong = wrongDisk(knowledge) {
+            if let wrong = wrongDisk(knowledge) ?? storage.obstacle(to: order, placed, knowledge) {
                 throw .failed(name: order.name, reason: "this host \(wrong)")
             }
             if let hold = hold(knowledge) { throw .held(name: order.name, hold) }

@@ -5,7 +5,7 @@ import PoolModel
 import StorageAccess
 import Synchronization
 
-/// Starts and removes stand-ins, and follows the versions of this host's software, on a thread of its own.
+/// Starts stand-ins and the test domain, and follows the versions of this host's software, on one thread.
 final class TrialRunner: Sendable {
     struct SharedState {
         var vms: [String: TrackedVM] = [:]
@@ -24,6 +24,8 @@ final class TrialRunner: Sendable {
         var proofs: TrialTimes?
         var failures: [String: String] = [:]
         var publishedAt = MonotonicInstant.distantPast
+        var test = TestDomain()
+        var isStartingVMs = false
         var isClosed = false
 
         mutating func publish(now: MonotonicInstant) {
@@ -41,6 +43,8 @@ final class TrialRunner: Sendable {
         let hash: UInt64
         let software: [String]
         let memoryMiB: Int
+        /// The types of the domain and of its consoles.
+        let types: Set<String>
     }
 
     let shared = Mutex(SharedState())
@@ -49,6 +53,8 @@ final class TrialRunner: Sendable {
     private let inspector: Inspector
     private let uri: String
     private let directory: String
+    /// Whether libvirt runs on this host's files, and so can start emulators.
+    private let isLocal: Bool
     let uuid: String
     private let clock = BootClock()
 
@@ -69,6 +75,7 @@ final class TrialRunner: Sendable {
     {
         self.inspector = inspector
         uri = address.uri
+        isLocal = address.folders != nil
         self.monitor = monitor
         self.directory = directory
         uuid =
@@ -89,9 +96,11 @@ final class TrialRunner: Sendable {
             (try? JSONDecoder().decode([String: TrialSchedule.Entry].self, from: Data(bytes))) ?? [:]
         shared.withLock { $0.schedule.entries = entries }
         var (shapes, lookedAt) = ([String: Shape](), MonotonicInstant.distantPast)
+        var tested: XMLTree?
         weak var known: LibvirtConnection?
         while !shared.withLock({ $0.isClosed }) {
             let trial = shared.withLock { $0.trial }
+            var pause = TimeSpan.milliseconds(200)
             if let connection = monitor.connection {
                 let isNew = exchange(&known, with: connection) !== connection
                 if isNew { clear(connection) }
@@ -101,10 +110,65 @@ final class TrialRunner: Sendable {
                     look(connection, &shapes, isNew: isNew)
                     lookedAt = clock.now()
                 }
+                if isNew { tested = nil }
+                pause = trial == nil ? testIfDue(shapes, &tested, connection) : .zero
             }
             if let trial { carryOut(trial.uuid, isAwaited: trial.isAwaited) }
-            _ = waker.wait(until: clock.now() + (known == nil ? .milliseconds(200) : .seconds(10)))
+            _ = waker.wait(until: clock.now() + pause)
         }
+    }
+
+    /// Starts the test domain if it is due or differs from `tested`, and returns when to ask again.
+    private func testIfDue(
+        _ shapes: [String: Shape],
+        _ tested: inout XMLTree?,
+        _ connection: LibvirtConnection
+    )
+        -> TimeSpan
+    {
+        guard isLocal, !shapes.isEmpty else { return .seconds(10) }
+        let (test, isStartingVMs) = shared.withLock { ($0.test, $0.isStartingVMs) }
+        // Ask only for what a VM needs that this host could run, or one VM would fail the check for all.
+        let obstacles = inspector.obstacles
+        let types = Set(shapes.flatMap { obstacles[$0] == nil ? $1.types : [] })
+        let tree = TestDomain.tree(
+            uuid: uuid,
+            type: types.contains("kvm") ? "kvm" : "qemu",
+            consoles: types.intersection(["vnc", "spice"]),
+            partition: TestDomain.partition
+        )
+        let begun = clock.now()
+        guard begun >= test.dueAt || tree != tested else { return min(test.dueAt - begun, .seconds(10)) }
+        if isStartingVMs, let last = test.last, begun - last.at < TestDomain.longestInterval {
+            return .seconds(1)
+        }
+        tested = tree
+        shared.withLock { $0.test.begunAt = begun }
+        let (result, now) = (startTestDomain(tree, connection), clock.now())
+        shared.withLock { shared in
+            shared.test.begunAt = nil
+            // A libvirtd that is away is reported by itself.
+            if connection.isAlive { shared.test.record(result, begun: begun, now: now) }
+        }
+        return .milliseconds(200)
+    }
+
+    private func startTestDomain(_ tree: XMLTree, _ connection: LibvirtConnection) -> CheckResult {
+        // A real start writes several files, so one free block is not enough.
+        let name = "test-domain.data"
+        defer { try? SmallFile.remove(directory + "/" + name) }
+        do throws(SystemError) {
+            try WholeFile.write([[UInt8](repeating: 0xFF, count: 1 << 16)], as: name, in: directory)
+        } catch { return .failed(.cannotStartDomains(error: error.description)) }
+        connection.removeStandIn()
+        defer { connection.removeStandIn() }
+        do throws(LibvirtError) { try connection.createStandIn(tree.document) } catch {
+            let message = error.description.singleLine(limit: 260)
+            // The operator's hook may refuse every domain that it does not know.
+            return error.description.contains("Hook script")
+                ? .unknown(.inconclusive(error: message)) : .failed(.cannotStartDomains(error: message))
+        }
+        return .passed
     }
 
     /// Brings versions and fingerprints up to date.
@@ -124,7 +188,8 @@ final class TrialRunner: Sendable {
                 definition: vm.definition,
                 hash: TrialTimes.hash(standIn.tree.document),
                 software: standIn.software,
-                memoryMiB: domain.memoryMiB + domain.overheadMiB
+                memoryMiB: domain.memoryMiB + domain.overheadMiB,
+                types: Set(([domain.tree] + domain.consoles).compactMap { $0.attributes["type"] })
             )
         }
         // Also use the files' times, because a distribution's update often keeps the version.
@@ -177,6 +242,8 @@ final class TrialRunner: Sendable {
                     monitor.snapshot?.domain($0) != nil
                 }
             if isAwaited || isLast || entry?.error != shared.failures[vm] { shared.publish(now: now) }
+            // A stand-in that does not start may show a fault of the whole host.
+            if outcome.result != .proved { shared.test.dueAt = min(shared.test.dueAt, now) }
             shared.trial = nil
             shared.hasAsked = false
             shared.outcome = outcome

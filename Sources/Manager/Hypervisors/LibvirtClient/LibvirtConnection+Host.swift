@@ -57,17 +57,18 @@ extension LibvirtConnection {
         return texts
     }
 
-    /// Whether libvirt says that it has no such filter.
+    /// The XML of a network filter; nil if libvirt says that it has none of that name.
     ///
-    /// The corresponding C function is `virNWFilterLookupByName`.
-    package func lacksNetworkFilter(_ name: String) -> Bool {
+    /// The corresponding C function is `virNWFilterGetXMLDesc`.
+    package func text(ofNetworkFilter name: String) throws(LibvirtError) -> String? {
         let connection = unsafe borrow()
         defer { unsafe giveBack(connection) }
         guard let filter = unsafe virNWFilterLookupByName(connection, name) else {
-            return virGetLastErrorCode() == VIR_ERR_NO_NWFILTER.rawValue
+            if virGetLastErrorCode() == VIR_ERR_NO_NWFILTER.rawValue { return nil }
+            throw LibvirtError.last("look up a network filter")
         }
-        unsafe virNWFilterFree(filter)
-        return false
+        defer { unsafe virNWFilterFree(filter) }
+        return unsafe LibvirtConnection.take(virNWFilterGetXMLDesc(filter, 0)) ?? ""
     }
 
     /// What `virsh capabilities` shows: XML.

@@ -30,6 +30,31 @@ package struct DiskHomes: Codable, Hashable, Sendable {
         package var device: Device?
         /// The storage counter in the file's directory, which tells the storage from a copy of it.
         package var counter: String?
+        /// The VM's host cannot raise that counter, so a recent copy would have it too.
+        package var isCounterStale: Bool?
+        /// Digests of the disks below a stacked device; empty if one of them has no identity.
+        package var below: [String]?
+
+        /// Whether nothing tells this device from a replica of it.
+        package var isUnidentifiedDevice: Bool { device == .anonymous || below == [] }
+
+        /// The file without what can change while a VM runs on it.
+        package var identity: File {
+            var file = self
+            file.update(from: File(device: .anonymous))
+            return file
+        }
+
+        /// Adopts what can change while a VM runs on the file.
+        package mutating func update(from newer: File) {
+            (counter, isCounterStale, below) = (newer.counter, newer.isCounterStale, newer.below)
+        }
+
+        /// Whether `found` lies on none of this device's disks; a volume that grows or moves keeps some.
+        package func isCopied(to found: File) -> Bool {
+            guard let below, !below.isEmpty, let others = found.below else { return false }
+            return Set(below).isDisjoint(with: others)
+        }
 
         /// The WWID or UUID of a block device, if it has one.
         package var deviceID: String? { if case .named(let id) = device { id } else { nil } }
@@ -93,6 +118,8 @@ package struct UnmanagedGuest: Codable, Hashable, Sendable {
 package struct PoolDisks: Sendable {
     /// The UUIDs of the VMs that have a start order.
     package var ordered: Set<String> = []
+    /// The UUIDs of the VMs that count as running.
+    package var running: Set<String> = []
     /// By UUID: the `DiskHistory.unwatched` of each VM.
     package var unwatched: [String: ClosedRange<Int64>] = [:]
     /// The disks of every host's unmanaged guests.

@@ -23,6 +23,7 @@ package struct DiskKey: Codable, Hashable, Sendable {
     package func mayBe(_ other: DiskKey) -> Bool {
         let areLocal = file?.localDevice != nil && other.file?.localDevice != nil
         let areNamed = file?.deviceID != nil && other.file?.deviceID != nil
-        return name == other.name && (!areLocal && !areNamed || host == other.host || file == other.file)
+        return name == other.name
+            && (!areLocal && !areNamed || host == other.host || file?.identity == other.file?.identity)
     }
 }

@@ -6,6 +6,8 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     package var storages: [String] = []
     /// The hypervisor's bridges and networks that the VM is on.
     package var networks: [String] = []
+    /// The `NetworkSegment.name` of each interface; nil if these are the same as `networks`.
+    package var segments: [String]?
     /// The host memory that the VM needs on top of its own, in MiB.
     ///
     /// It is nil if there is none.
@@ -51,7 +53,7 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     package init(uuid: String? = nil) { self.uuid = uuid }
 
     /// The network segments on which the hosts must hear each other.
-    package var probedSegments: [String] { networks }
+    package var probedSegments: [String] { segments ?? networks }
 
     /// The name of huge pages in `counted`, where their amount is in MiB; a size of 0 stands for 2 MiB.
     package static func hugePages(sizeMiB: Int) -> String {

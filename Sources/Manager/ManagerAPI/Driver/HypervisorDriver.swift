@@ -186,6 +186,8 @@ package protocol HypervisorDriver: AnyObject {
 
     /// Names, by `DiskHomes.File.counter`, the highest value that any host has reported as written.
     func track(counters: [String: Int64])
+    /// Names the network segments on which this host exchanges probes with the others.
+    func track(segments: SegmentPlan)
 
     /// Where this host has the tracked VMs' volumes, by their names in `GuestNeeds.storages`.
     var volumes: [String: VolumePlace] { get }

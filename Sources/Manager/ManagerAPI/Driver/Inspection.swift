@@ -88,6 +88,10 @@ package struct TrackedVM: Hashable, Sendable {
     package var deviceMap: [String: String] = [:]
     /// The VM's disks appear on a host only at its start there.
     package var hookProvidesDisks = false
+    /// As in `GuestNeeds`.
+    package var storages: [String] = []
+    /// The names of the written devices that only the host of the last run may open.
+    package var localDevices: [String] = []
     /// How many migrations of the VM's present run have failed.
     package var failedMigrations = 0
 

@@ -39,6 +39,10 @@ package struct RecordSettings: Codable, Hashable, Sendable {
     package var acknowledged: String?
     /// The storage's addresses that move to another server when theirs fails, with commas between them.
     package var floatingAddresses: String?
+    /// The paths of devices without an identity that all hosts share, with commas between them.
+    package var sharedDevices: String?
+    /// The networks on which no probe is sent, with commas between them, or `all`.
+    package var unprobedNetworks: String?
     /// A VM is suspected if its host dies within this many seconds of its start; 0 for never.
     package var suspectSeconds: Int?
     package var rules: [PlacementRule]?
@@ -66,6 +70,19 @@ package struct RecordSettings: Codable, Hashable, Sendable {
         (acknowledged ?? "").split(separator: ",").compactMap { Condition.Code(rawValue: String($0)) }
     }
 
+    /// Whether the operator has declared the device at `path` shared; a name may end in `*`.
+    package func isSharedDevice(_ path: String) -> Bool {
+        (sharedDevices ?? "").split(separator: ",").contains {
+            $0.hasSuffix("*") ? path.hasPrefix($0.dropLast()) : path == $0
+        }
+    }
+
+    /// Whether the hosts probe this segment of `GuestNeeds.probedSegments`.
+    package func isProbed(_ segment: String) -> Bool {
+        let names = ["all", segment, NetworkSegment(name: segment).network]
+        return !(unprobedNetworks ?? "").split(separator: ",").contains { names.contains(String($0)) }
+    }
+
     package init() {}
 
     /// Decodes the settings with a default for each missing key, because a backup may leave any key out.
@@ -91,6 +108,8 @@ package struct RecordSettings: Codable, Hashable, Sendable {
         try read(.staysWithoutUplink, into: &staysWithoutUplink)
         try read(.acknowledged, into: &acknowledged)
         try read(.floatingAddresses, into: &floatingAddresses)
+        try read(.sharedDevices, into: &sharedDevices)
+        try read(.unprobedNetworks, into: &unprobedNetworks)
         try read(.suspectSeconds, into: &suspectSeconds)
         try read(.rules, into: &rules)
         try read(.hosts, into: &hosts)
@@ -188,6 +207,24 @@ extension RecordSettings: SettingsTable {
                 text.allSatisfy { $0.isLetter || $0.isNumber || ".:-,".contains($0) }
             }.optional(),
             "The addresses of storage that a host serves, and that move to another server when it fails."
+        ),
+        SettingRow(
+            "shared-devices",
+            \.sharedDevices,
+            SettingKind.text("a list of paths, such as /dev/nbd0,/dev/drbd*") { text in
+                text.split(separator: ",").allSatisfy {
+                    $0.hasPrefix("/") || $0.hasPrefix(VolumePlace.prefix)
+                }
+            }.optional(),
+            "The block devices without a WWID or UUID that are the same on every host; others count as local."
+        ),
+        SettingRow(
+            "unprobed-networks",
+            \.unprobedNetworks,
+            SettingKind.text("a list of bridges and networks, such as br0,dmz, or all") { text in
+                !text.contains(where: \.isWhitespace)
+            }.optional(),
+            "The VMs' networks on which the hosts send no probe, which needs a further MAC address."
         ),
         SettingRow(
             "acknowledged-warnings",

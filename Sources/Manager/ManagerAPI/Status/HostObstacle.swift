@@ -24,6 +24,8 @@ package indirect enum HostObstacle: Codable, Explained {
     case rbdFailed(image: String, error: String), untrustedPath(path: String)
     case untriedFileSystem(disk: String, type: String), otherFile(disk: String, kind: String)
     case otherDevice(disk: String, found: String, recorded: String)
+    case copiedStorage(disk: String), localDevice(disk: String), copiedDevice(disk: String)
+    case replacedImage(disk: String), changingImage(disk: String)
     case diskConflict(cause: VMConflict), wouldHold(hold: Hold)
     case staleFirmware(path: String, directory: String?), sharedFirmware(path: String, domain: String)
     case mirror(disk: String, peer: String, fault: MirrorFault, error: String?)
@@ -41,12 +43,12 @@ package indirect enum HostObstacle: Codable, Explained {
     case cannotStartDomains(error: String), testFailoverFailed(error: String), definitionRefused(
         error: String
     )
-    case systemDiskFailed, cpuModel(model: String), tooFewCPUs(count: Int, needed: Int)
+    case cpuModel(model: String), tooFewCPUs(count: Int, needed: Int)
     case missingProcessor(number: Int), missingMemoryNode(number: Int), missingProgram(program: String)
     case missingDevice(device: String), noIOMMU(device: String), missingAddress(address: String)
     case portInUse(port: String), claimedByDomain(resource: String, domain: String)
     case unreadableSecret(secret: String, error: String), otherSecret(secret: String)
-    case missingSecurityDriver(driver: String), expiredCertificate(path: String)
+    case missingSecurityDriver(driver: String)
 
     // The capacity check.
     case memory(freeMiB: Int), availableMemory(freeMiB: Int, neededMiB: Int)
@@ -76,15 +78,16 @@ package indirect enum HostObstacle: Codable, Explained {
             nil
         case .diskMayBeLost, .diskNotChecked, .missingPath, .missingVolume, .notQCOW2, .inactiveStoragePool,
             .readOnlyPath, .readOnlyDevice, .accessDenied, .rbdFailed, .untrustedPath, .untriedFileSystem,
-            .otherFile, .otherDevice, .diskConflict, .wouldHold, .staleFirmware, .sharedFirmware, .mirror:
+            .otherFile, .otherDevice, .diskConflict, .wouldHold, .staleFirmware, .sharedFirmware, .mirror,
+            .copiedStorage, .localDevice, .copiedDevice, .replacedImage, .changingImage:
             .disks
         case .missingNetwork, .inactiveNetwork, .missingInterface, .missingBridge, .interfaceExists,
             .incompleteNetwork, .missingPortGroup, .missingFilter, .otherSegment, .smallerMTU:
             .network
-        case .hypervisorDown, .cannotStartDomains, .testFailoverFailed, .definitionRefused, .systemDiskFailed,
+        case .hypervisorDown, .cannotStartDomains, .testFailoverFailed, .definitionRefused,
             .cpuModel, .tooFewCPUs, .missingProcessor, .missingMemoryNode, .missingProgram, .missingDevice,
             .noIOMMU, .missingAddress, .portInUse, .claimedByDomain, .unreadableSecret, .otherSecret,
-            .missingSecurityDriver, .expiredCertificate:
+            .missingSecurityDriver:
             .start
         case .memory, .availableMemory, .hugePages, .resource, .resourceTaken, .keptApart: .capacity
         }
@@ -95,13 +98,15 @@ package indirect enum HostObstacle: Codable, Explained {
     /// The master orders no start there, unless the operator forces it.
     package var isWrongDisk: Bool {
         switch self {
-        case .otherFile, .otherDevice, .untriedFileSystem: true
+        case .otherFile, .otherDevice, .untriedFileSystem, .copiedStorage, .localDevice, .copiedDevice,
+            .changingImage:
+            true
         default: false
         }
     }
 
     /// Whether this obstacle, if the VM's own host reports it, fails the disk check of every other host.
-    package var affectsAllHosts: Bool { false }
+    package var affectsAllHosts: Bool { if case .replacedImage = self { true } else { false } }
 }
 
 extension HostObstacle {
@@ -183,6 +188,32 @@ extension HostObstacle {
                 "has another disk at \(disk) (\(found)) than the VM's (\(recorded)); use a path in"
                     + " /dev/disk/by-id, or release and protect the VM if you have replaced its disk"
             )
+        case .copiedStorage(let disk):
+            (
+                "copied-storage",
+                "has \(disk) on a copy of the VM's storage; mount the right share there, or confirm a"
+                    + " restored one with 'holdfast vm start --force'"
+            )
+        case .localDevice(let disk):
+            (
+                "local-device",
+                "may have a copy at \(disk), because that device has no WWID; if all hosts share it, name it"
+                    + " in the pool's shared-devices"
+            )
+        case .copiedDevice(let disk):
+            (
+                "copied-device",
+                "has \(disk) on other disks than the VM's; if you have moved it, confirm that with"
+                    + " 'holdfast vm start --force'"
+            )
+        case .replacedImage(let disk):
+            (
+                "replaced-image",
+                "would open another file at \(disk) than the one that the running VM writes; save the VM's"
+                    + " data with 'virsh blockcopy'"
+            )
+        case .changingImage(let disk):
+            ("changing-image", "waits until nobody writes to \(disk) any more, as in a restore")
         case .diskConflict(let cause): ("disk-conflict", "finds that \(cause)")
         case .wouldHold(let hold): ("would-hold", "would hold its start: \(hold)")
         case .staleFirmware(let path, let directory):
@@ -225,7 +256,6 @@ extension HostObstacle {
         case .testFailoverFailed(let error):
             ("test-failover-failed", "has failed to start a stand-in: \(error)")
         case .definitionRefused(let error): ("definition-refused", "cannot run its definition: \(error)")
-        case .systemDiskFailed: ("system-disk-failed", "cannot write to its system disk")
         case .cpuModel(let model): ("cpu-model", "does not support the CPU model \(model)")
         case .tooFewCPUs(let count, let needed): ("too-few-cpus", "has \(count) CPUs, \(needed) are needed")
         case .missingProcessor(let number):
@@ -250,8 +280,6 @@ extension HostObstacle {
             )
         case .missingSecurityDriver(let driver):
             ("missing-security-driver", "does not have the security driver '\(driver)' of its <seclabel>")
-        case .expiredCertificate(let path):
-            ("expired-certificate", "has an expired certificate for consoles, \(path)")
 
         case .memory(let free): ("memory", "has \(max(free, 0)) MiB free")
         case .availableMemory(let free, let needed):

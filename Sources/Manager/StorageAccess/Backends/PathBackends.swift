@@ -13,10 +13,7 @@ protocol PathBackend: DiskBackend {
 extension PathBackend {
     func probe() -> DiskFault? { readFirstBlock() }
 
-    var condition: Condition.Code? {
-        if DiskImages.untriedType(of: path) != nil { return .untriedStorage }
-        return BlockStack().isOnDRBD(path) ? .diskOnDRBD : nil
-    }
+    var condition: Condition.Code? { DiskImages.untriedType(of: path) == nil ? nil : .untriedStorage }
 
     var writeLimit: WriteLimit? { BlockStack().writeLimit(of: path) }
 

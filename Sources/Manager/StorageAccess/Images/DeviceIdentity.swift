@@ -11,6 +11,42 @@ struct DeviceIdentity {
         return whole(folder + "/..").map { "\($0) part\(number)" }
     }
 
+    /// The identities of the disks at the bottom of a logical volume or another stacked device.
+    ///
+    /// A copy of a volume keeps its UUID, but lies on other disks. The list is empty if one of them has no
+    /// identity, and nil if the device is neither stacked nor a local file.
+    func disks(below device: (major: UInt32, minor: UInt32)) -> [String]? {
+        let top = disk(holding: folder(device))
+        let bottom = self.bottom(of: top, depth: 8)
+        guard bottom != [top] || birthOfLocalFile(behind: top) != nil else { return nil }
+        let ids = bottom.compactMap { disk in
+            whole(disk).map { "\($0) \(birthOfLocalFile(behind: disk) ?? 0)" }
+        }
+        return ids.count == bottom.count ? Set(ids).sorted() : []
+    }
+
+    /// Tells the local files behind two loop devices apart, which can have equal inode numbers.
+    private func birthOfLocalFile(behind folder: String) -> Int64? {
+        guard let path = SmallFile.firstLine(of: folder + "/loop/backing_file"),
+            DiskImages.directory(ofImage: path)?.isShared == false
+        else { return nil }
+        return FileStatus.birthTime(of: path)
+    }
+
+    private func disk(holding folder: String) -> String {
+        line(folder + "/partition") == nil ? folder : folder + "/.."
+    }
+
+    private func bottom(of folder: String, depth: Int) -> [String] {
+        // A multipath device is one LUN, whichever of its paths are there.
+        guard depth > 0, line(folder + "/dm/uuid")?.hasPrefix("mpath-") != true,
+            let names = try? Folder.names(in: folder + "/slaves"), !names.isEmpty,
+            // DRBD and its like lie on a disk of their own on each host.
+            line(folder + "/dm/uuid") != nil || line(folder + "/md/uuid") != nil
+        else { return [folder] }
+        return names.flatMap { bottom(of: disk(holding: "\(sysfs)/class/block/\($0)"), depth: depth - 1) }
+    }
+
     /// The file behind a loop device that begins at its first byte.
     func file(behind device: (major: UInt32, minor: UInt32)) -> String? {
         guard line(folder(device) + "/loop/offset") == "0" else { return nil }

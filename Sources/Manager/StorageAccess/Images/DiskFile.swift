@@ -87,9 +87,10 @@ package struct DiskFile: Hashable, Sendable {
     package static func home(of path: String) -> DiskHomes.File? {
         guard let status = try? FileStatus.of(path) else { return nil }
         if status.kind == .block {
-            return DiskHomes.File(
-                device: DeviceIdentity().of(status.device).map { .named(id: $0) } ?? .anonymous
-            )
+            let identity = DeviceIdentity()
+            var file = DiskHomes.File(device: identity.of(status.device).map { .named(id: $0) } ?? .anonymous)
+            file.below = identity.disks(below: status.device)?.map { String(ContentHash.of($0).suffix(10)) }
+            return file
         }
         guard status.kind == .regular || status.kind == .directory,
             let mount = DiskImages.mount(of: path, status)

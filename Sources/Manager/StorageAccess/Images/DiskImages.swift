@@ -102,6 +102,31 @@ package enum DiskImages {
             ?? table.mount(holding: Folder.resolved(path))
     }
 
+    /// The directory, without links, of the image at `path` or behind the loop device there.
+    package static func directory(ofImage path: String) -> (path: String, isShared: Bool)? {
+        guard let status = try? FileStatus.of(path) else { return nil }
+        if status.kind == .block {
+            return DeviceIdentity().file(behind: status.device).flatMap { directory(ofImage: $0) }
+        }
+        guard status.kind == .regular, !Descriptor.isUntrusted(path) else { return nil }
+        return (folder(of: Folder.resolved(path)), mount(of: path, status)?.isLocal == false)
+    }
+
+    /// A name for the shared file systems that hold these paths, and so can hang a look at them.
+    ///
+    /// It reads only the mount table, so it does not block, and follows no link.
+    package static func lane(of paths: [String]) -> String {
+        let now = BootClock().now()
+        let table = lastTable.withLock { last in
+            if now - (last?.readAt ?? .distantPast) >= .seconds(1) {
+                last = (try? MountTable()).map { ($0, now) }
+            }
+            return last?.table
+        }
+        let mounts = paths.compactMap { table?.mount(holding: $0) }.filter { !$0.isLocal }
+        return Set(mounts.map(\.folder)).sorted().joined(separator: " ")
+    }
+
     /// The overlays of `path` that may hold newer data, among the files that `candidates` finds beside it.
     ///
     /// A file that is older than its base is left over from a block commit. Devices have no such times.

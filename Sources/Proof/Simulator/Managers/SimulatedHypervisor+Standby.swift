@@ -37,6 +37,9 @@ extension SimulatedHypervisor {
 
     func track(_ vms: [TrackedVM], disks: PoolDisks) { (standby.vms, standby.hasChanged) = (vms, true) }
 
+    /// The simulated hosts probe every segment.
+    func track(segments: SegmentPlan) {}
+
     func track(counters: [String: Int64]) {
         (standby.requiredCounters, standby.hasChanged) = (counters, true)
     }

@@ -84,3 +84,7 @@ int hf_route_source(const struct hf_address *to, struct hf_address *source);
    none. On a raw socket only replies that carry `identifier` count. */
 int hf_echo_receive(int fd, int32_t family, bool raw, const struct hf_address *from, uint16_t identifier,
                     uint16_t *sequence);
+
+/* Makes a tap device that lasts as long as the nonblocking descriptor that is returned; -errno. Only IPv4
+   datagrams for the UDP `port` can be read from it. See the kernel's networking/tuntap.rst. */
+int hf_tap_device_open(const char *name, uint16_t port);

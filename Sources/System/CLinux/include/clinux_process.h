@@ -43,6 +43,10 @@ struct hf_spawn {
 int hf_become(uint32_t user, uint32_t group);
 /* Asks as this user whether `path` allows `mode` (of access(2)), and opens nothing; returns 0 or -errno. */
 int hf_access_as(uint32_t user, uint32_t group, const char *path, int mode);
+/* Makes the calling thread use files as this user and group; see setfsuid(2). */
+void hf_use_files_as(uint32_t user, uint32_t group);
+/* Makes the calling thread use files with the ids of its process again. */
+void hf_use_files_as_self(void);
 /* Looks an account up; the corresponding C function is getpwnam_r. */
 bool hf_find_user(const char *name, uint32_t *user, uint32_t *group);
 

@@ -99,6 +99,11 @@ final class DefinitionFollower: LoopPart {
         let orderIDs = Set(digest.own.map(\.order.orderID))
         reportLateDrifts(record)
         watchedOrders.formIntersection(orderIDs.union(digest.unreported.map(\.order.orderID)))
+        var plan = SegmentPlan()
+        plan.host = host
+        plan.probed = digest.needs.segments.filter(record.settings.isProbed)
+        plan.off = digest.needs.segments.subtracting(plan.probed)
+        driver.track(segments: plan)
         driver.track(
             record.vms.compactMap { vm in
                 guard var tracked = TrackedVM(vm, in: record, on: settings.host) else { return nil }

@@ -735,6 +735,11 @@ extension TrackedVM {
         trail = vm.diskTrail.flatMap { $0.left.isEmpty ? nil : $0 }
         runningSince = vm.diskHistory?.runningSince
         hookProvidesDisks = vm.hookProvidesDisks
+        storages = vm.needs?.storages ?? []
+        localDevices = (homes?.files ?? [:]).filter { name, file in
+            file.isUnidentifiedDevice && vm.needs?.disks?[name] ?? .read != .read
+                && record.mirror(name) == nil && !record.settings.isSharedDevice(name)
+        }.keys.sorted()
         deviceMap = record.settings.deviceMap(of: vm, on: host)
     }
 }

@@ -164,7 +164,7 @@ struct HostFitness {
 
     /// Why `host` expects a start of this very VM to fail.
     func warning(_ vm: VMEntry, on host: Int) -> HostObstacle? {
-        if let obstacle = systemDiskObstacle(on: host) ?? gap(vm.needs, on: host) { return obstacle }
+        if let obstacle = gap(vm.needs, on: host) { return obstacle }
         if standbys[host]?.exceptions.isEmpty == false, case let results = reported(vm, on: host),
             let obstacle = results.disks.and(results.network).and(results.start).obstacle
         {
@@ -187,10 +187,6 @@ struct HostFitness {
     /// Why other VMs keep the VM from `host`.
     func conflict(of vm: VMEntry, on host: Int, _ places: PlacementRules.Places) -> HostObstacle? {
         rules.conflict(of: vm.name, on: HostIndex(host), places)
-    }
-
-    func systemDiskObstacle(on host: Int) -> HostObstacle? {
-        facts[host]?.conditions?.contains { $0.code == .systemDiskFailed } == true ? .systemDiskFailed : nil
     }
 
     func mirrorObstacle(_ vm: VMEntry, on host: Int) -> HostObstacle? {

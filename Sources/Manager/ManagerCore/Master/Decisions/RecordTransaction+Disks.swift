@@ -15,10 +15,14 @@ extension RecordTransaction {
                 continue
             }
             if let former = vm.diskHomes, former.order == homes.order {
-                homes.files.merge(former.files) { $1 }
+                homes.files.merge(former.files) { reported, recorded in
+                    var file = recorded
+                    if reported.device == recorded.device { file.update(from: reported) }
+                    return file
+                }
             }
             homes.files = homes.files.filter { name, file in
-                vm.needs?.disks?[name].map { $0 == .write || file.device != nil }
+                vm.needs?.disks?[name].map { $0 != .read || file.device != nil }
                     ?? (vm.needs?.sharedData?.contains(name) == true)
             }
             if homes != vm.diskHomes { amend(vm.name) { $0.diskHomes = homes } }
@@ -162,6 +166,7 @@ extension PoolDisks {
         self.init()
         for vm in record.vms {
             if !vm.startOrders.isEmpty { ordered.insert(vm.uuid) }
+            if vm.startOrders.contains(where: \.isRunning) { running.insert(vm.uuid) }
             unwatched[vm.uuid] = vm.diskHistory?.unwatched
         }
         let guests = reports.flatMap { $0.hypervisor?.inspection.unmanaged ?? [] }

@@ -8,7 +8,7 @@ extension HostFitness {
         var results = reported(vm, on: host)
         let derived = [
             firmwareObstacle(vm, on: host), mirrorObstacle(vm, on: host), gap(vm.needs, on: host),
-            commonObstacle(of: vm), secretWarning(vm, on: host), systemDiskObstacle(on: host),
+            commonObstacle(of: vm), secretWarning(vm, on: host),
         ]
         for case let obstacle? in derived {
             switch obstacle.check {

@@ -1,0 +1,64 @@
+import LinuxPlatform
+import ManagerAPI
+import PoolModel
+
+/// The minimal domain that shows whether this host can start domains at all, and its results.
+///
+/// It has the name and the UUID of a stand-in, stays paused, and has no disk and no network.
+struct TestDomain: Sendable {
+    /// As `DriverChecks.testDomain`.
+    private(set) var last: DriverChecks.Dated?
+    var dueAt = MonotonicInstant.distantPast
+    /// When the start that is under way began.
+    var begunAt: MonotonicInstant?
+    /// The starts in a row that have not passed.
+    private var misses = 0
+
+    /// A test waits for real starts to end, until its last result is this old.
+    static let longestInterval = CheckTimes.validity - .seconds(15)
+
+    /// The cgroup partition that keeps the domain out of `machine.slice`; nil unless systemd makes its cgroup.
+    ///
+    /// The daemon counts every process in that slice as a guest, which would keep the host from leaving.
+    static var partition: String? {
+        ["/run/systemd/system", "/usr/lib/systemd/system/systemd-machined.service"].allSatisfy(
+            SmallFile.exists
+        )
+            ? "/system" : nil
+    }
+
+    /// A start that has not passed counts only if the next one, a second later, does not pass either.
+    mutating func record(_ result: CheckResult, begun: MonotonicInstant, now: MonotonicInstant) {
+        misses = result == .passed ? 0 : misses + 1
+        if misses != 1 { last = DriverChecks.Dated(result, at: begun) }
+        dueAt = misses == 0 ? begun + CheckTimes.testDomainInterval : now + .seconds(misses == 1 ? 1 : 20)
+    }
+
+    /// The domain's XML; `consoles` are types such as `vnc`, whose certificates QEMU then loads.
+    ///
+    /// `partition` is the cgroup in which libvirt puts it; nil for libvirt's choice.
+    static func tree(uuid: String, type: String, consoles: Set<String>, partition: String?) -> XMLTree {
+        func element(_ name: String, _ attributes: [String: String] = [:], _ children: [XMLTree]) -> XMLTree {
+            var tree = XMLTree(name, attributes)
+            tree.children = children
+            return tree
+        }
+        var devices = [
+            XMLTree("controller", ["type": "usb", "model": "none"]), XMLTree("memballoon", ["model": "none"]),
+            element("video", [:], [XMLTree("model", ["type": "none"])]),
+        ]
+        devices += consoles.sorted().map {
+            element("graphics", ["type": $0], [XMLTree("listen", ["type": "none"])])
+        }
+        var children = [
+            XMLTree("name", text: StandIn.name), XMLTree("uuid", text: uuid),
+            XMLTree("memory", ["unit": "MiB"], text: "64"),
+            element("os", [:], [XMLTree("type", text: "hvm")]),
+            element("devices", [:], devices),
+        ]
+        if let partition {
+            children.append(element("resource", [:], [XMLTree("partition", text: partition)]))
+        }
+        return element("domain", ["type": type], children)
+    }
+}
