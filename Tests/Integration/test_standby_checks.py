@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from lab import happens, run, within
+from lab.cables import OneCable
 from lab.commands import shared_mount
 from lab.guest import FileGuest, Guest
 from lab.pool import EmptyPool
@@ -51,7 +52,7 @@ def test_a_clone_of_the_share_is_not_the_share(pool):
     finds(guest, disks="failed copied-storage")
     content = stale.read_bytes()
     assert "copy" in guest.ask("migrate", "--host", "lab2", check=False)
-    assert guest.migrate_by_hand("lab1", "lab2").returncode
+    assert not guest.migrate_by_hand("lab1", "lab2")
     pool.power_off("lab1")
     guest.says("on a copy of the VM's storage")
     assert not happens(5, guest.emulators) and stale.read_bytes() == content
@@ -143,6 +144,7 @@ def test_a_firewall_begins_to_drop_bridged_packets(pool):
 
 
 @pytest.mark.needs("ovs-vswitchd")
+@pytest.mark.pool(kind=OneCable, vms=0)
 def test_a_vlan_on_open_vswitch(pool):
     """lab1's VM is on a libvirt network with VLAN 42 of Open vSwitch. lab2 has that network on a plain bridge."""
     make_lan(pool, "br0")
@@ -179,19 +181,27 @@ def test_a_standby_that_can_start_no_domain(pool):
     finds(guest, 40)
 
 
+class TwoMounts(EmptyPool):
+    """It has a second mount of the shared file system."""
+
+    def before_boot(self):
+        super().before_boot()
+        (second := self.work / "second").mkdir()
+        self.second_server = self.spawn(*shared_mount(self.work / "disks", second))
+        within(10, "bindfs is mounted", second.is_mount)
+
+
+@pytest.mark.pool(kind=TwoMounts)
 def test_a_hung_mount_is_unknown_only_for_its_vms(pool):
     stuck, other = in_own_directory(pool, "stuck").at_work("lab1"), in_own_directory(pool, "other").at_work("lab1")
-    (mount := pool.work / "second").mkdir()
-    server = pool.spawn(*shared_mount(pool.work / "disks/stuck", mount))
-    within(10, "bindfs is mounted", mount.is_mount)
-    pool.inside("lab2", "mount", "--bind", mount, stuck.disk.parent)
+    pool.inside("lab2", "mount", "--bind", pool.work / "second/stuck", stuck.disk.parent)
     time.sleep(5)
     finds(stuck, 20)
-    os.kill(server.pid, signal.SIGSTOP)
+    os.kill(pool.second_server.pid, signal.SIGSTOP)
     try:
         finds(stuck, 100, disks="unknown overdue")
         assert not happens(10, lambda: findings(other))
         other.migrate()
     finally:
-        os.kill(server.pid, signal.SIGCONT)
+        os.kill(pool.second_server.pid, signal.SIGCONT)
     finds(stuck, 30)

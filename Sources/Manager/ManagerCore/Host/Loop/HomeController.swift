@@ -546,7 +546,7 @@ final class HomeController: LoopPart {
             if claim.stage == .admitted, claim.boot == settings.boot {
                 guard hasListedAnew(uuid, now), let domains = driver.domains else { continue }
                 if domains[uuid]?.isRunning == true {
-                    if claim.isArriving, guest == nil { endArrivalIfSourceIsDead(uuid) }
+                    if claim.isArriving, guest?.hasBegun != true { endArrivalIfSourceIsDead(uuid) }
                     guard guest?.hasBegun == true, !claim.isArriving || arrive(claim) else { continue }
                     decider.store.claims.note(.seenRunning, of: uuid)
                     listsAfter[uuid] = nil
