@@ -87,6 +87,10 @@ extension Engine {
         view.configuration = change.id
         for host in HostSet(first: settings.hostCount) {
             view.entries[host].isVacant = change.vacant.contains(host)
+            // A host that leaves the pool for good no longer holds the level back.
+            if view.entries[host].isLeftOut, change.replaced.contains(host) {
+                view.entries[host].reason = nil
+            }
         }
     }
 

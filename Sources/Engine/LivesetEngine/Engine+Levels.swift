@@ -5,12 +5,17 @@ extension Engine {
     /// Whether this program supports the feature level that `view` requires.
     func speaks(_ view: View) -> Bool { view.featureLevel <= settings.featureLevel }
 
-    /// The highest level supported by every host that ever wrote a slot.
+    /// The highest level supported by every host of the pool.
     ///
-    /// Hosts that are off count too, because they return with the same version.
+    /// Hosts that are off count too, because they return with the same version. A host counts as level 1
+    /// until it has written a slot, which it has not if it was just added or has missed a recovery.
     var commonLevel: UInt16 {
         var level = settings.featureLevel
-        for host in configuredHosts.without(own) { level = min(level, peers[host.row].featureLevel ?? level) }
+        for host in others {
+            let entry = known.entries[host]
+            if entry.isLeftOut { return 1 }
+            if !entry.isVacant { level = min(level, peers[host.row].featureLevel ?? 1) }
+        }
         return level
     }
 

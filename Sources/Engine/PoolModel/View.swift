@@ -69,6 +69,9 @@ public struct ViewEntry: BitwiseCopyable, Hashable, Sendable {
     public var removedIn: Epoch
     /// No host of the pool has this row ([CONF-1]).
     public var isVacant = false
+
+    /// Whether the row is vacant only because a recovery goes on without its host ([RECOVER-2]).
+    public var isLeftOut: Bool { isVacant && reason == .formedWithout }
     /// The entry's incarnation may run guests without a watchdog, so no time proves it dead ([LEAVE-4]).
     public var isUnguarded = false
     /// The entry's incarnation closes a gate when its lease ends, and may get a lease again afterwards

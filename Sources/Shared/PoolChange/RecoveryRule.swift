@@ -167,6 +167,7 @@ package enum RecoveryRule {
             let held = mutation.recoveryForgetsGuests ? 0 : answers[row]?.heldNumber ?? 0
             view.entries[HostIndex(row)].number = IncarnationNumber(held > 0 ? held : known)
             if held > 0 { view.entries[HostIndex(row)].standing = .member }
+            if off.contains(row) { view.entries[HostIndex(row)].reason = .formedWithout }
         }
         return (next, view)
     }
