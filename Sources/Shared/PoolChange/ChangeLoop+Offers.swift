@@ -22,6 +22,9 @@ extension ChangeLoop {
     /// How long a change waits for the next member to put a step in force, before it is taken back.
     package static let stepLimit = TimeSpan.seconds(90)
 
+    /// How long a request to join stays open after its host has last repeated it.
+    private static let joinSilence = TimeSpan.seconds(10)
+
     /// Takes a request.
     ///
     /// If `basis` is given, it is refused once that configuration has been replaced.
@@ -36,6 +39,11 @@ extension ChangeLoop {
     func takeJoins(_ notes: [Int: FoundNote], now: MonotonicInstant) {
         let former = beats
         beats = [:]
+        for note in notes.values.filter(\.isAuthentic).map(\.note) {
+            guard let ticket = note.join?.ticket, let open = openJoins[ticket], note.beat > open.beat
+            else { continue }
+            openJoins[ticket] = (note.beat, now)
+        }
         guard offer == nil, queue.isEmpty, current.work == nil
         else {
             return
@@ -50,7 +58,20 @@ extension ChangeLoop {
                 refusals.contains { $0.ticket == ticket } || current.history.contains { $0.ticket == ticket }
             if let beat = former[ticket], beat != found.note.beat, !isOver {
                 submit(request, basis: nil, now: now)
+                openJoins[ticket] = (found.note.beat, now)
             }
+        }
+    }
+
+    /// Drops each join that its host no longer repeats, because `pool join` has given up or was interrupted.
+    ///
+    /// The pool would otherwise add a host that does not know of it. There is no refusal, so a host that was
+    /// only slow is queued again.
+    func dropAbandonedJoins(now: MonotonicInstant) {
+        for (ticket, open) in openJoins where now - open.at > ChangeLoop.joinSilence {
+            queue.removeAll { $0.request.ticket == ticket }
+            if offer?.request?.ticket == ticket, offer?.basis == nil { offer = nil }
+            if !openTickets.contains(ticket) { openJoins[ticket] = nil }
         }
     }
 

@@ -34,6 +34,8 @@ package final class ChangeLoop {
     var temporary: Set<UInt32> = []
     /// The beat of each request to join when it was last read.
     var beats: [String: Int] = [:]
+    /// By ticket: the newest beat of each join that this host has queued, and when it was first read.
+    var openJoins: [String: (beat: Int, at: MonotonicInstant)] = [:]
     /// When a member last put the open step in force, and how many had done so.
     var progress: (count: Int, at: MonotonicInstant)?
     var nextStepAt = MonotonicInstant.distantPast
@@ -65,6 +67,7 @@ package final class ChangeLoop {
         } else if !isBusy {
             port.endExaminations(except: [])
         }
+        dropAbandonedJoins(now: now)
         expire(now: now)
         settle(status)
         makeOffer(status, now: now)

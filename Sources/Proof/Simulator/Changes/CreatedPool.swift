@@ -48,6 +48,8 @@ package final class CreatedPool {
     var formatCount = 0
     /// The note of a machine that asks to join.
     var joining: ChangeNote?
+    /// The identities of the machines whose `pool join` has ended without an answer.
+    var unansweredJoins: Set<String> = []
     /// Whether the pool was ever active; until then its operator keeps asking to enable it.
     var hasBeenActive = false
     /// Changes have their own random numbers, so that they do not shift those of the engines.

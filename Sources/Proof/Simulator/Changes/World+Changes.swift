@@ -60,6 +60,7 @@ extension World {
         if pool.newest.work != nil || pool.newest.recovery?.isOpen == true { return pool.newest.summary }
         if isRecoveryRunning || needsRecovery { return "a recovery" }
         if let join = pool.joining?.join { return join.text }
+        let poolHosts = poolHosts
         return hosts.first { host in
             guard let loop = host.changes?.loop, poolHosts.contains(host.index) else { return false }
             return !loop.openTickets.isEmpty || loop.current.id != pool.newest.id
@@ -158,19 +159,17 @@ extension World {
         guard let pool, var note = pool.joining, let request = note.join,
             case .join(let join) = request.request
         else { return }
-        func row(in configuration: PoolConfiguration) -> Int? {
-            configuration.hosts.first { $0.identity == join.host.identity }?.row
-        }
         pool.joining = nil
-        let added = disk.changes.decided.values.filter { row(in: $0) != nil }.max { $0.epoch < $1.epoch }
-        if let added, let row = row(in: added) { return install(added, on: hosts[row], pool) }
+        if completeJoin(of: join.host.identity, pool) { return }
         guard !disk.changes.notes.values.contains(where: { $0.note.refusals[request.ticket] != nil }) else {
             return
         }
-        if row(in: pool.newest) == nil {
+        if !pool.newest.hosts.contains(where: { $0.identity == join.host.identity }) {
             let hasTime =
                 TimeSpan.milliseconds(200 * note.beat) < ChangeLoop.queueLimit + ChangeLoop.answerLimit
-            guard hasTime, let free = pool.newest.joinRows(for: request).first else { return }
+            guard hasTime, let free = pool.newest.joinRows(for: request).first else {
+                return _ = pool.unansweredJoins.insert(join.host.identity)
+            }
             note.beat += 1
             if pool.newest.tokens.contains(where: { $0.publicKey == join.token }) {
                 disk.changes.notes[free] = (note, pool.newest.keys.current)
@@ -179,6 +178,24 @@ extension World {
         }
         pool.joining = note
         queue.schedule(.joinTurn, at: time + TimeSpan.milliseconds(200).nanoseconds)
+    }
+
+    /// Runs each `pool join` that got no answer again, as its message asks, if the pool has added its host.
+    package func repeatUnansweredJoins() {
+        guard let pool else { return }
+        for identity in pool.unansweredJoins.sorted() where completeJoin(of: identity, pool) {
+            pool.unansweredJoins.remove(identity)
+        }
+    }
+
+    /// Installs the machine if a configuration on the statefile has it, and returns whether one does.
+    private func completeJoin(of identity: String, _ pool: CreatedPool) -> Bool {
+        for added in disk.changes.decided.values.sorted(by: { $0.epoch > $1.epoch }) {
+            guard let host = added.hosts.first(where: { $0.identity == identity }) else { continue }
+            install(added, on: hosts[host.row], pool)
+            return true
+        }
+        return false
     }
 
     /// Puts a new machine in the place of whatever had this row.

@@ -104,6 +104,7 @@ extension World {
     /// Does every 20 s what only an operator can do for a pool.
     fileprivate func lookAfter(until end: TimeSpan) {
         if needsRecovery { strike(.recover) }
+        repeatUnansweredJoins()
         for act in [Act.startLeft, .rebootUnguarded, .enableDisabled] { act.carryOut(in: self) }
         if now + .seconds(20) < end { at(now + .seconds(20)) { $0.lookAfter(until: end) } }
     }
