@@ -13,7 +13,7 @@ package struct StackMemory: Equatable, Sendable {
     package var isRecovering = false
     /// After a handover, this host leaves the lock to the others until then.
     package var declinesUntil = MonotonicInstant.distantPast
-    /// XAPI may have been told FALSE while this host claimed or held the lock; its next proposal clears this.
+    /// XAPI may have been told FALSE since its last proposal, which clears this.
     package var wasRefused = false
     /// A disarmed daemon keeps running until then, because armed hosts needed its heartbeats.
     package var staysUntil = MonotonicInstant.distantPast
@@ -73,7 +73,8 @@ package struct StackRule {
             (self.memory.isHandingOver, self.memory.isRecovering) = (false, true)
             self.memory.declinesUntil = now + StackRule.declineTime
         }
-        if isLockStuck { self.memory.wasRefused = true }
+        // A claim can outlast the proposal that made it, so the lock can arrive after any FALSE.
+        if isLockStuck || status.view.master != status.own { self.memory.wasRefused = true }
     }
 
     /// Whether the lock should move, but this host has no statefile to move it with.

@@ -113,6 +113,12 @@ package final class XAPIPool {
         boots[host].frozenUntil = world.now + span
     }
 
+    /// The next daemon has only the stored memory, and like the shipped one it ends if that says *disarmed*.
+    package func crashDaemon(_ host: Int) {
+        let last = boots[host].published.take()
+        if let last, boots[host].memory.isDisarmed { end(host, last) } else { world.crashDaemon(host) }
+    }
+
     /// What the daemon does when XAPI keeps failing; a new XAPI starts at the worst moment.
     package func handOver(_ host: Int) {
         guard boots[host].published?.view.master?.row == host, boots[host].script != .disarm else { return }

@@ -65,7 +65,7 @@ package struct XAPIStorm {
         switch chance.below(19) {
         case 0: world.powerOff(host)
         case 1: world.reboot(host)
-        case 2, 3: world.crashDaemon(host)
+        case 2, 3: pool.crashDaemon(host)
         case 4: world.cutStorage(of: host)
         case 5: world.failStorage(of: host)
         case 6: world.cutAllStorage()
