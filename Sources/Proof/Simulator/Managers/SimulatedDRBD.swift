@@ -1,5 +1,6 @@
 import DRBDModel
 import ManagerAPI
+import ManagerCore
 import PoolModel
 
 /// One mirror of a world; times are in nanoseconds of the world.
@@ -10,6 +11,8 @@ struct SimulatedMirror {
     var boots: [BootID?] = [nil, nil]
     /// When each side notices a cut or ends its resync.
     var dueAt: [Int64?] = [nil, nil]
+    /// When a volume or the link last failed while both machines were up.
+    var failedAt: Int64?
 }
 
 /// A manager's way to the mirrors of its host; each action takes one turn.
@@ -80,6 +83,9 @@ extension World {
             if isCut { mirror.pair.cut() } else { mirror.pair.shakeHands() }
             for side in 0..<2 { advance(side, of: &mirror, path) }
             if mirror.pair.isSplit { broken("MIRROR", "\(path) has a split brain") }
+            if former.isRedundant, !mirror.pair.isRedundant, mirror.machines.allSatisfy(\.isUp) {
+                mirror.failedAt = time
+            }
             mirrors[path] = mirror
             if mirror.pair != former || mirror.dueAt != [nil, nil] { wakeManagers() }
         }
@@ -118,6 +124,16 @@ extension World {
     /// The mirrors that a guest has open, each with whether both copies are current.
     package var usedMirrors: [String: Bool] {
         mirrors.filter { path, mirror in mirror.machines.contains { $0.hypervisor?.user(of: path) != nil } }
-            .mapValues { $0.pair.isLinked && $0.pair[0].isInSync }
+            .mapValues(\.pair.isRedundant)
     }
+
+    /// Whether the VM's mirror has lost a copy without a host failure, too late for a promise at `instant`.
+    func hasLostCopy(_ vm: VMEntry, since instant: Int64) -> Bool {
+        let noticed = instant - ManagerState.beatInterval.nanoseconds
+        return mirrors.contains { vm.needs?.disks?[$0] != nil && $1.failedAt ?? .min > noticed }
+    }
+}
+
+extension DRBDPair {
+    fileprivate var isRedundant: Bool { isLinked && self[0].isInSync }
 }

@@ -9,6 +9,8 @@ struct SeenPromise {
     /// The VMs that the promise leaves out.
     let bound: [String]
     let members: [Int: UInt32]
+    /// When the promise was made, in nanoseconds of the world.
+    let madeAt: Int64
     var ledgerCount: UInt64
     /// The hosts that have failed, or took no VMs at some time.
     var lost: Set<Int> = []
@@ -129,7 +131,7 @@ extension World {
                 for vm in record.vms
                 where vm.needsStart && !promise.bound.contains(vm.name)
                     && vm.note.hasPrefix(UnplacedVM.firstWord)
-                    && vm.holds.isEmpty
+                    && vm.holds.isEmpty && !hasLostCopy(vm, since: promise.madeAt)
                 {
                     broken(
                         "PROMISE",
@@ -152,6 +154,7 @@ extension World {
             failures: min(wanted, answer.maxFailures),
             bound: answer.notAgile,
             members: liveset.members,
+            madeAt: time,
             ledgerCount: record.ledger.count
         )
     }

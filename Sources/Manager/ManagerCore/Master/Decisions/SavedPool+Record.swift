@@ -52,10 +52,12 @@ extension SavedPool {
                 hosts[startOrder.host].memoryOverheadBytes += vm.sizeBytes
             }
         }
-        // Guests that the record does not know take memory anyway.
+        // Guests that the record does not know take memory anyway, and a guest keeps the memory that it
+        // started with.
         for row in hosts.indices {
-            for guest in evidence.report(of: row)?.running ?? [] where record.vm(of: guest) == nil {
-                hosts[row].memoryOverheadBytes += guest.memoryMiB << 20
+            for guest in evidence.report(of: row)?.running ?? [] {
+                let counted = record.vm(of: guest).map { $0.spec.memoryMiB + ($0.needs?.overheadMiB ?? 0) }
+                hosts[row].memoryOverheadBytes += max(0, guest.memoryMiB - (counted ?? 0)) << 20
             }
         }
         self.init(hosts: liveset.rows.map { hosts[$0] }, vms: vms)
