@@ -87,6 +87,7 @@ extension LossReport {
             report.removedIn = loss.removedIn.rawValue
             // Use the run's start as the last sign of a host that this run never heard.
             report.lastSignAtNanoseconds = max(loss.lastSignAt, start).nanoseconds
+            report.lastHeardAtNanoseconds = max(loss.lastHeardAt, start).nanoseconds
             report.noticedAtNanoseconds = loss.noticedAt.nanoseconds
             report.removedAtNanoseconds = loss.removedAt.nanoseconds
             report.certifiedAtNanoseconds = loss.certifiedAt.nanoseconds

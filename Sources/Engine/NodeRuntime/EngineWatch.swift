@@ -9,6 +9,8 @@ public struct HostLoss: BitwiseCopyable, Sendable {
     public var removedIn = Epoch.zero
     /// The host's last sign of life on the channel that failed.
     public var lastSignAt = MonotonicInstant.distantPast
+    /// The last heartbeat of the lost life.
+    public var lastHeardAt = MonotonicInstant.distantPast
     /// When this host noticed the silence.
     public var noticedAt = MonotonicInstant.distantPast
     /// When this host adopted the view without the lost host.
@@ -68,6 +70,8 @@ struct EngineWatch {
         var stale: Silence?
         /// The peer's number in the adopted view; `none` unless it is a member.
         var memberNumber = IncarnationNumber.none
+        /// The last heartbeat of a life while it was a member.
+        var memberHeardAt = MonotonicInstant.distantPast
         /// The peer's newest life that another one has followed in the same boot.
         var outlived = IncarnationNumber.none
         /// The peer's newest life that has said that it fences itself.
@@ -90,6 +94,9 @@ struct EngineWatch {
     /// The pause between two runs of a daemon is not a delay.
     mutating func heard(_ host: HostIndex, as incarnation: Incarnation, now: MonotonicInstant) {
         let former = peers[host].heardAs
+        if incarnation.number != .none, incarnation.number == peers[host].memberNumber {
+            peers[host].memberHeardAt = now
+        }
         guard former != incarnation else { return }
         if former.boot == incarnation.boot, former.number != .none, former.number != incarnation.number {
             peers[host].outlived = former.number
@@ -202,6 +209,7 @@ struct EngineWatch {
             var loss = HostLoss()
             (loss.number, loss.removedIn, loss.removedAt) = (former, epoch, now)
             (loss.lastSignAt, loss.noticedAt) = (silence.lastSignAt, silence.noticedAt)
+            loss.lastHeardAt = peers[host].memberHeardAt
             loss.hasStayedUp = peers[host].outlived == former
             loss.removal = entry.standing == .member ? nil : entry.reason
             if let stale = peers[host].stale, peers[host].unheard?.lastSignAt ?? now > stale.noticedAt {

@@ -188,4 +188,6 @@ package struct GuestStall: Codable, Hashable, Sendable {
     var began: TimeRange
     /// Nil while the stall lasts, and if the guest has ended in it.
     var ended: TimeRange?
+    /// Set if the guest has crashed, and no master has released its order in time.
+    var isAfterEnd: Bool?
 }

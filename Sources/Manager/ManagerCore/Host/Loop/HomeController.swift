@@ -314,7 +314,9 @@ final class HomeController: LoopPart {
             let isAdmitted = ownership(of: vm).map {
                 $0.refusal(of: .arrival, on: core.orders.host, isRecorded: move.isRecorded(core)) == nil
             }
-            if isAdmitted != true || !arrive(vm, keepsCopy: keepsCopy, followed) { moves[uuid] = move }
+            if isAdmitted != true || !arrive(vm, keepsCopy: keepsCopy, isCold: true, followed) {
+                moves[uuid] = move
+            }
         case .release(let uuid):
             guard decider.store.changes.last(where: { $0.uuid == uuid })?.kind != .release,
                 tracked(uuid).map(driver.save) == true
@@ -648,11 +650,11 @@ final class HomeController: LoopPart {
         let isNew =
             digest != nil && digest != claim.formerCopy && digest != decider.store.recorded[vm.uuid]
             && !settings.mutation.arrivalTakesRecorded
-        return arrive(vm, keepsCopy: isNew || isSettled(vm), followed)
+        return arrive(vm, keepsCopy: isNew || isSettled(vm), isCold: claim.entry != .arrival, followed)
     }
 
     /// Makes this host the VM's home; false while the hypervisor does not describe it.
-    private func arrive(_ vm: VMEntry, keepsCopy: Bool, _ followed: FollowedRecord) -> Bool {
+    private func arrive(_ vm: VMEntry, keepsCopy: Bool, isCold: Bool, _ followed: FollowedRecord) -> Bool {
         guard let core, let home = vm.home, let recorded = followed.record.definition(of: vm) else {
             return false
         }
@@ -677,7 +679,8 @@ final class HomeController: LoopPart {
         let proof = HomeChange.Sources(
             boot: settings.boot,
             seen: followed.record.version,
-            beats: sources.filter { $0.key != own }.mapValues(\.beat)
+            beats: sources.filter { $0.key != own }.mapValues(\.beat),
+            isCold: isCold ? true : nil
         )
         let change = make(.arrival(from: home, definition, sources: proof), of: vm.uuid, by: "")
         if keepsCopy {

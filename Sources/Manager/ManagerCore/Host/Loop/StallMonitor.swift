@@ -13,8 +13,8 @@ final class StallMonitor: LoopPart {
 
     init(_ shared: LoopState, inherited copy: LocalCopy?) {
         self.shared = shared
-        guard let copy, copy.boot == settings.boot else { return }
-        stalls.recall(copy.stalls ?? [])
+        guard let copy else { return }
+        stalls.recall(copy.stalls ?? [], isSameBoot: copy.boot == settings.boot)
         hypervisor.stalls = copy.stalls
     }
 
@@ -29,6 +29,7 @@ final class StallMonitor: LoopPart {
                 taken: record.ledger.takenStalls?[core.orders.host] ?? 0
             )
         }
+        if !core.orders.results.isEmpty { watchCrashes(core.orders.results, guests, now) }
         let isolation = cutOff != knownCutOff || cutOff?.untilNanoseconds == nil ? cutOff : nil
         let isCalm = isolation == nil && missing.stalled.isEmpty && stalls.open.isEmpty
         for guest in guests where !isCalm || !guest.seemsToWork {
@@ -42,6 +43,26 @@ final class StallMonitor: LoopPart {
         knownCutOff = cutOff
         hypervisor.stalls = stalls.untaken.isEmpty ? nil : stalls.untaken
         if !hypervisor.isDown { watchedAt = now }
+    }
+
+    /// Keeps each crash that no master sees as a stall, because results end with this host's boot.
+    private func watchCrashes(_ results: [StartOrderResult], _ guests: [Guest], _ now: Int64) {
+        guard let liveset = view.liveset, !liveset.isFencing, !hypervisor.isDown else { return }
+        for result in results where result.outcome == .ended && result.mark != .byHand {
+            guard let (vm, order) = digest.ownIndex["\(result.orderID)"].map({ digest.own[$0] }),
+                vm.isWantedOn, order.isRunning, order.number == liveset.ownNumber,
+                !guests.contains(where: { $0.uuid == vm.uuid })
+            else { continue }
+            let lastSeen = watchedAt ?? result.unwatchedSince ?? result.lastSeenAt ?? order.wallSeconds
+            var stall = GuestStall(
+                uuid: vm.uuid,
+                orderID: order.orderID,
+                cause: result.mark == .heartbeat ? .hung : .crashed,
+                began: TimeRange(lastSeen - 1, now)
+            )
+            stall.isAfterEnd = true
+            stalls.lasts(stall, now: now)
+        }
     }
 
     private func watch(

@@ -9,21 +9,26 @@ struct StallLog {
     private(set) var untaken: [GuestStall] = []
     private var number: Int64 = 0
 
-    /// The shortest pause that is recorded, in seconds; a snapshot pauses a guest for a moment.
+    /// The shortest pause or crash that is recorded here, in seconds.
+    ///
+    /// A snapshot pauses a guest for a moment, and a master has usually recorded a crash by then.
     private static let shortestPause: Int64 = 2
     private static let limit = 1024
 
     /// Continues with what the manager's former run could not hand over.
-    mutating func recall(_ kept: [GuestStall]) {
+    ///
+    /// After a boot, only the master can end a stall.
+    mutating func recall(_ kept: [GuestStall], isSameBoot: Bool) {
         (untaken, number) = (kept, kept.last?.number ?? 0)
-        for stall in kept where stall.ended == nil { open[stall.orderID] = stall }
+        for stall in kept where isSameBoot && stall.ended == nil { open[stall.orderID] = stall }
     }
 
     /// A guest cannot work; only the first cause counts, unless that turns out to be the host's isolation.
     mutating func lasts(_ found: GuestStall, now: Int64) {
         var stall = open[found.orderID] ?? found
         if found.cause == .isolated, stall.cause == .diskLost { (stall.cause, stall.number) = (.isolated, 0) }
-        if stall.number == 0, stall.cause != .paused || now - stall.began.latest >= Self.shortestPause {
+        let mayBeBrief = stall.cause == .paused || stall.isAfterEnd == true
+        if stall.number == 0, !mayBeBrief || now - stall.began.latest >= Self.shortestPause {
             publish(&stall, now)
         }
         open[found.orderID] = stall

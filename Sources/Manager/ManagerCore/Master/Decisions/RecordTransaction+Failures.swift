@@ -68,18 +68,20 @@ extension RecordTransaction {
             input.wallSeconds,
             seen.map { wall(min($0.certifiedAtNanoseconds, $0.fencedAtNanoseconds ?? .max)) + 1 } ?? .max
         )
+        // A slot's change is dated when it is read, which can be long after the write or the host's death.
+        let knownAlive = seen?.lastHeardAtNanoseconds.map { max(wall($0), beat ?? .min) } ?? .max
         if let lost = seen?.storageLostAtNanoseconds.map(wall) {
             // The host resets a fixed time after it loses a guest's disk. If the times fit, it lost that disk
             // together with the statefile.
             let limit = record.settings.storageLossSeconds ?? RecordSettings.defaultStorageLossSeconds
             let isSameCable = seen?.fence == .guestDiskLost && latest - lost <= limit + 60
-            return TimeRange(lost - 1, isSameCable ? lost + 2 : latest)
+            return TimeRange(min(lost, knownAlive) - 1, isSameCable ? lost + 2 : latest)
         }
         // Use the last sign only if a silence followed; a host that was fenced or rebooted quickly had none.
         if let seen, seen.lastSignAtNanoseconds < seen.noticedAtNanoseconds, seen.removal != .partitioned,
             case let sign = wall(seen.lastSignAtNanoseconds), sign + 1 >= beat ?? 0
         {
-            return TimeRange(sign - 1, min(sign + 2, latest))
+            return TimeRange(min(sign, knownAlive) - 1, min(sign + 2, latest))
         }
         // Fall back on the manager's last beat, which reaches the statefile every few seconds.
         return beat.map {

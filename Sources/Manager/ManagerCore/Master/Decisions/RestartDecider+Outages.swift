@@ -9,6 +9,7 @@ extension RestartDecider {
         defer { decidedAt = input.wallSeconds }
         transaction.noteFailures()
         transaction.takeStalls()
+        transaction.beginOutagesOfColdMoves()
         var stopped: Set<String> = []
         for change in transaction.changes {
             if case .answer(let request, let answer) = change, answer.isAccepted, request.kind is StopRequest
@@ -64,6 +65,9 @@ extension RecordTransaction {
             stall.ended != nil
                 || former.isWantedOn && former.startOrders.contains(where: { $0.orderID == stall.orderID })
         else { return }
+        // While the host still reports the crash, the release of its order begins the outage.
+        let isReported = evidence.report(of: host)?.result(of: stall.orderID) != nil
+        if stall.isAfterEnd == true, stall.ended == nil, isReported { return }
         var outage = newOutage(of: vm, stall.cause, on: host, stall.began)
         outage.hasStopped = false
         let known = record.ledger.outages.filter { $0.vm == vm.name }
@@ -88,6 +92,24 @@ extension RecordTransaction {
         add(.outage(outage, limit: input.budget.outageLimit))
     }
 
+    /// Begins the outages of the VMs that another host has taken from a dead one before any master acted.
+    ///
+    /// Their orders are released as if they had migrated, which is no outage.
+    fileprivate mutating func beginOutagesOfColdMoves() {
+        for row in input.liveset.rows {
+            for change in input.reports[row]?.homes?.changes ?? [] {
+                guard case .arrival(_, _, let sources) = change.kind, sources.isCold == true,
+                    !input.record.hasTaken(change, of: row), let vm = record.vm(uuid: change.uuid),
+                    let former = input.record.vm(uuid: change.uuid), former.isWantedOn,
+                    former.wantedSince == vm.wantedSince,
+                    let order = former.startOrders.first(where: \.isRunning),
+                    evidence.deathProof(of: order, on: former) != nil
+                else { continue }
+                beginOutage(of: vm, outage(of: vm, lost: order), lost: order)
+            }
+        }
+    }
+
     /// Begins an outage unless the VM has an open one, which keeps its first cause.
     fileprivate mutating func beginOutage(
         of vm: VMEntry,
@@ -99,9 +121,19 @@ extension RecordTransaction {
             let new = kind == .hostLost
                 ? outage(of: vm, lost: order) : outage(of: vm, after: order, release, kind)
         else { return }
+        // Skip a crash that the host has reported as a stall, because the VM was started by hand meanwhile.
+        let isRecorded = record.ledger.outages.contains {
+            $0.vm == vm.name && !$0.hasStopped && $0.cause == new.cause && $0.ended != nil
+                && $0.began.latest >= new.began.earliest
+        }
+        guard !isRecorded else { return }
+        beginOutage(of: vm, new, lost: kind == .hostLost ? order : nil)
+    }
+
+    private mutating func beginOutage(of vm: VMEntry, _ new: VMOutage, lost order: StartOrder?) {
         var outage = record.ledger.outages.last { $0.ended == nil && $0.vm == vm.name } ?? new
         outage.hasStopped = true
-        if kind == .hostLost, outage.failure == nil {
+        if let order, outage.failure == nil {
             outage.failure = noteFailure(of: order.host, life: order.number)
             outage.hostOffAt = loss(of: order.host, life: order.number).map {
                 wall($0.certifiedAtNanoseconds)
@@ -114,7 +146,7 @@ extension RecordTransaction {
         var began = end(of: order.host, life: order.number) ?? TimeRange(order.wallSeconds, input.wallSeconds)
         // Prefer the end that the host has reported: the manager of a withdrawn host keeps running.
         if let result = input.reports[order.host]?.result(of: order.orderID), let end = result.wallSeconds,
-            end < began.earliest
+            end < began.earliest, input.reports[order.host]?.guest(of: vm) == nil
         {
             began = TimeRange(min(result.lastSeenAt ?? order.wallSeconds, end - 2), end)
         }

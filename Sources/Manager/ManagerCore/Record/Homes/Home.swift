@@ -43,6 +43,8 @@ package struct HomeChange: Codable, Hashable, Sendable {
         var seen: RecordVersion
         /// As in `Handovers`.
         var beats: [Int: UInt64]
+        /// Set unless a running guest has migrated to the host.
+        var isCold: Bool?
     }
 
     /// Higher than the number of every change that the host had seen.
