@@ -27,6 +27,9 @@ struct SwarmReport {
         let events: Int
         let views: UInt64
         let restartedVMs: Int
+        /// The restarts that were compared with what the pool had said just before the death.
+        let checkedRestarts: Int
+        let runsWithMirrors: Int
         let fences: [String: Int]
         let certificates: [String: Int]
         /// In how many runs each feature met each other.
@@ -56,6 +59,9 @@ struct SwarmReport {
         func list(_ counts: [(String, Int)]) -> String {
             counts.map { "\($0.0) \($0.1)" }.joined(separator: ", ")
         }
+        func share(_ part: Int, of whole: Int) -> String { "\(part) (\(part * 100 / max(whole, 1)) %)" }
+        let checked = share(tally.judgedRestarts, of: tally.restarts)
+        let mirrored = share(tally.runsWithMirrors, of: tally.runs)
         return """
             seeds          \(tally.runs) played, \(tally.failed) broke a promise
             simulated      \(tally.poolHours.shown(2)) pool-hours in \(seconds.shown(1)) s: \(rate.shown(2)) a second
@@ -63,8 +69,9 @@ struct SwarmReport {
             views          \(tally.views)
             fences         \(list(tally.fencesInWords.map { ($0.reason, $0.count) }))
             certificates   \(list(tally.certificatesInWords.map { ($0.clause, $0.count) }))
-            VMs            \(tally.restarts) restarted
-            oracles        \(tally.judgedOutages) outages in history, \(tally.judgedRestarts) restarts as foretold
+            VMs            \(tally.restarts) restarted, \(checked) checked against the preceding status
+            history        \(tally.judgedOutages) outages checked
+            mirrors        in \(mirrored) of the runs
             runs in which two features were at work at the same instant:
             \(meetings)
 
@@ -98,6 +105,8 @@ struct SwarmReport {
                 events: tally.events,
                 views: tally.views,
                 restartedVMs: tally.restarts,
+                checkedRestarts: tally.judgedRestarts,
+                runsWithMirrors: tally.runsWithMirrors,
                 fences: Dictionary(uniqueKeysWithValues: tally.fencesInWords.map { ($0.reason, $0.count) }),
                 certificates: Dictionary(
                     uniqueKeysWithValues: tally.certificatesInWords.map { ($0.clause, $0.count) }

@@ -163,7 +163,7 @@ extension World {
     /// Asks a healthy pool what it promises for the death that follows.
     func forecastDeath(of victim: SimulatedHost) {
         // The swarm's pools have a spare row and rules; a forecast has to allow for both.
-        let foreseen: Set = ["host-absent", "vm-at-risk", "rule-broken"]
+        let foreseen: Set = ["host-absent", "vm-at-risk", "rule-broken", "link-settling"]
         guard account.forecast.take() == nil, hasManagers, account.isPlayed,
             seconds - account.disturbedAt > 5, clones.isEmpty, isWhole, areGuestsPlaced,
             hosts.filter({ $0.phase == .member }).allSatisfy({

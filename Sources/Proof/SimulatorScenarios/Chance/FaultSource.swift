@@ -17,7 +17,9 @@ struct FaultSource {
     private var now = TimeSpan.zero
     private var end = TimeSpan.zero
 
-    init(settings: WorldSettings, without: Set<SwarmFault>, chance: SeededRandom) {
+    /// Each entry of `favoured` gives its kind one more chance in each draw.
+    init(settings: WorldSettings, without: Set<SwarmFault>, favoured: [SwarmFault] = [], chance: SeededRandom)
+    {
         self.settings = settings
         self.chance = chance
         // The features of a mixed world are drawn more often than the others, so that they meet.
@@ -26,7 +28,7 @@ struct FaultSource {
             ![.recovery, .move, .diskMove, .mirror, .missedRecovery].contains($0)
         }
         let gates = Array(repeating: SwarmFault.gate, count: settings.hosts.gated.isEmpty ? 0 : 10)
-        kinds = (SwarmFault.allCases.filter { $0 != .gate } + features + features + gates).filter {
+        kinds = (SwarmFault.allCases.filter { $0 != .gate } + features + features + gates + favoured).filter {
             !without.contains($0)
         }
     }

@@ -106,9 +106,21 @@ package enum Swarm {
         if plan.seed <= 2000, !without.contains(.recovery) { without.insert(.move) }
         // Likewise, they miss a recovery only if that fault is asked for by name.
         if plan.seed <= 4000, !without.contains(.recovery) { without.insert(.missedRecovery) }
-        var faults = FaultSource(settings: world.settings, without: without, chance: chance)
-        let pause = plan.pause.lowerBound * stretch...plan.pause.upperBound * stretch
         var time = TimeSpan.milliseconds(boot.inMilliseconds)
+        var favoured: [SwarmFault] = []
+        if plan.hasCalmPhases {
+            var calm = CalmPhases(plan, world.settings, from: time)
+            scenario.acts += calm.draw()
+            time = calm.now
+            if calm.hasMirrors { favoured = Array(repeating: .mirror, count: 5) }
+        }
+        var faults = FaultSource(
+            settings: world.settings,
+            without: without,
+            favoured: favoured,
+            chance: chance
+        )
+        let pause = plan.pause.lowerBound * stretch...plan.pause.upperBound * stretch
         while true {
             let phase = phaseLength(plan, stretch, &faults)
             let mended = time + phase

@@ -69,6 +69,9 @@ package struct Tally: Sendable {
     /// Simulated hours of pools.
     package var poolHours: Double { simulated.inSeconds / 3600 }
 
+    /// In how many runs a guest wrote to a mirror.
+    package var runsWithMirrors: Int { meetings[FeaturePair(.mirror, .mirror)] ?? 0 }
+
     /// For each feature: in how many runs it met each feature, in the same order.
     package var meetingsInWords: [(feature: String, counts: [Int])] {
         Feature.allCases.map { one in
