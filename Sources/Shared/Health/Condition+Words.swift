@@ -81,10 +81,7 @@ extension Condition {
 extension [Condition] {
     /// Each condition once: the gravest first, and otherwise in the order of the table.
     package var ranked: [Condition] {
-        let groups = Dictionary(grouping: uniqued, by: \.code)
-        return Condition.Severity.allCases.flatMap { severity in
-            Condition.Kind.all.filter { $0.severity == severity }.flatMap { groups[$0.code] ?? [] }
-        }
+        count < 2 ? self : uniqued.map { ($0.code.rank, $0) }.sorted { $0.0 < $1.0 }.map { $0.1 }
     }
 
     /// Whether no condition says that protection is reduced or not known.

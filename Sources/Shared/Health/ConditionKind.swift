@@ -43,6 +43,12 @@ extension Condition {
         package var namesSubject: Bool { MessageTemplate(message).hasSubject }
 
         fileprivate static let byCode = Dictionary(uniqueKeysWithValues: all.map { ($0.code, $0) })
+        fileprivate static let ranks = Dictionary(
+            uniqueKeysWithValues: zip(
+                Severity.allCases.flatMap { severity in all.filter { $0.severity == severity }.map(\.code) },
+                0...
+            )
+        )
     }
 
     /// How a condition that lasts is reported.
@@ -96,4 +102,7 @@ extension Condition.Code {
         guard let kind = Condition.Kind.byCode[self] else { preconditionFailure("\(self) has no row") }
         return kind
     }
+
+    /// The code's place if the table is sorted by severity, the gravest first.
+    var rank: Int { Condition.Kind.ranks[self] ?? .max }
 }

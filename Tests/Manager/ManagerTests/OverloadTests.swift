@@ -17,11 +17,26 @@ struct OverloadTests {
             hypervisor: HypervisorReport(),
             errors: [.daemon: "timeout"]
         )
-        for _ in 0..<10 { _ = watch.isIdle(inputs, isSettled: false, isWoken: true, now: begin) }
+        let waits = IdleMonitor.Waits(onHost: false, forVMs: true, forDecision: false, isMaster: true)
+        for _ in 0..<10 { _ = watch.isIdle(inputs, waits, isWoken: true, now: begin) }
         #expect(watch.hasWork && watch.changeCount == 1)
         inputs.newsCount = 1
-        _ = watch.isIdle(inputs, isSettled: false, isWoken: true, now: begin)
+        _ = watch.isIdle(inputs, waits, isWoken: true, now: begin)
         #expect(watch.changeCount == 2)
+    }
+
+    @Test("during a fault a host keeps polling, but repeats no work")
+    func faultWithoutNews() {
+        var watch = IdleMonitor()
+        let inputs = IdleMonitor.Inputs(
+            guests: [],
+            answers: [],
+            hypervisor: HypervisorReport(),
+            errors: [.daemon: "timeout"]
+        )
+        let waits = IdleMonitor.Waits(onHost: false, forVMs: true, forDecision: false, isMaster: false)
+        let idle = (0..<10).map { watch.isIdle(inputs, waits, isWoken: true, now: begin + .seconds(1) * $0) }
+        #expect(!idle.contains(true) && !watch.hasWork && watch.isQuiet)
     }
 
     @Test("a slow reading puts off the late managers' areas, and readings in between do not add to that")

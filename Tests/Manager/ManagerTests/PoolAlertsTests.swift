@@ -65,7 +65,7 @@ struct PoolAlertsTests {
             seen.outlook = outlook
             seen.status = isDaemonMute ? nil : status
             seen.now = now
-            return alerts.step(seen, agents: FenceListReport(levels: []), surveyed: [])
+            return alerts.step(seen, liars: [], surveyed: [])
         }
     }
 

@@ -27,10 +27,10 @@ struct AlertDecider {
     init(host: String, inherited: IncidentMark?) { log = IncidentLog(host: host, inherited: inherited) }
 
     /// Returns the alerts that are new; `surveyed` are the conditions that this host has found on itself.
-    mutating func step(_ seen: ServiceSnapshot, agents: FenceListReport, surveyed: [Condition]) -> [PoolAlert]
-    {
+    ///
+    /// `liars` are the hosts whose fence agents have lied.
+    mutating func step(_ seen: ServiceSnapshot, liars: [String], surveyed: [Condition]) -> [PoolAlert] {
         failover.update(seen.view, seen.status, now: seen.now)
-        let liars = Set(agents.levels.filter { $0.state == .distrusted }.map(\.host)).sorted()
         ownConditions =
             surveyed + liars.map { Condition(.fenceAgentLied, .host($0)) }
             + [failover.standing].compactMap(\.self)

@@ -7,7 +7,7 @@ extension ServiceLoop {
     func raiseAlerts(surveyed: [Condition]) {
         seen.hasReceivers = alertPort.hasReceivers
         seen.resolveAfter = alertPort.resolveAfter
-        let found = alerts.step(seen, agents: agents.report(now: seen.now), surveyed: surveyed).map(makeEvent)
+        let found = alerts.step(seen, liars: agents.hostsWithLiars, surveyed: surveyed).map(makeEvent)
         found.forEach(alertPort.show)
         owed.add(found, now: seen.now)
         if alerts.speaks { owed.takeAll().forEach(send) }

@@ -6,14 +6,13 @@ import PoolModel
 extension ServiceLoop {
     /// Steps both deciders with one answer of the daemon, and returns whether to ask again soon.
     func fenceLostHosts() -> Bool {
-        let reports = seen.view.reports
-        let isAnyOut = reports.contains { row, report in
-            seen.view.liveset?.members[row] == nil && !report.diskClients.isEmpty
+        if exchange(&reported.changeCount, with: seen.view.changeCount) != seen.view.changeCount {
+            readReports()
         }
+        let members = seen.view.liveset?.members
+        let isAnyOut = reported.rowsWithClients.contains { members?[$0] == nil }
         let awaitsLocks = locks.hasRetries || isAnyOut && !seen.view.isIdle
         guard !settings.agents.isEmpty || isAnyOut || locks.hasRetries else { return awaitsLocks }
-        for trust in reports.values.compactMap(\.facts?.agentTrust) { step(.trustSeen(trust)) }
-        step(.sparing(Set(seen.view.hostsUnderTest)))
         let lives: IncarnationsReport
         do throws(DaemonFailure) { lives = try daemon.lives() } catch {
             seen.livesError = error.description
@@ -23,9 +22,22 @@ extension ServiceLoop {
         seen.livesError = nil
         step(.livesSeen(lives))
         var alerts: [PoolAlert] = []
-        orders += locks.due(lives, reports, now: seen.now, into: &alerts).map { .begin(.takeOver($0)) }
+        orders += locks.due(lives, reported.reports, now: seen.now, into: &alerts).map {
+            .begin(.takeOver($0))
+        }
         orders += alerts.map { .announce($0) }
         return agents.isBusy || awaitsLocks || !settings.agents.isEmpty && lives.isUnsettled(at: seen.now)
+    }
+
+    /// Derives what both deciders need from the hosts' reports.
+    private func readReports() {
+        reported.reports = seen.view.reports
+        reported.rowsWithClients = reported.reports.filter { !$0.value.diskClients.isEmpty }.map { $0.key }
+        for trust in Set(reported.reports.values.compactMap { $0.facts?.agentTrust })
+        where trust != agents.trust {
+            step(.trustSeen(trust))
+        }
+        step(.sparing(Set(seen.view.hostsUnderTest)))
     }
 
     func step(_ event: FenceAgentDecider.Event) {

@@ -47,6 +47,8 @@ package final class ServiceLoop {
     var agents: FenceAgentDecider
     var locks = LockReleaseDecider()
     var alerts: AlertDecider
+    /// The hosts' reports as of a `ManagerView.changeCount`, and the rows of those that name disk clients.
+    var reported: (changeCount: Int?, reports: [Int: ManagerReport], rowsWithClients: [Int]) = (nil, [:], [])
     var owed = OwedEvents()
     /// The number of the daemon's next event; nil before its first answer.
     var nextEvent: UInt64?

@@ -16,6 +16,8 @@ final class DefinitionFollower: LoopPart {
     private(set) var checking: (version: RecordVersion, since: MonotonicInstant)?
     /// The `newsCount` at which the driver was last told the processors of other hosts' guests.
     private var processorsNews: Int?
+    /// The late hosts when this host last found that it need not report for any other; nil if it must.
+    private var lateAtRest: Set<Int>?
 
     init(_ shared: LoopState, homes: HomeController, copies: (any LocalCopyPort)?) {
         self.shared = shared
@@ -117,15 +119,22 @@ final class DefinitionFollower: LoopPart {
     /// Watches the hypervisors of the hosts from `wards`, and reports on their guests in place of their
     /// managers.
     private func standIn() -> [HypervisorReport.Drift] {
-        guard let core, let record = core.orders.record, let liveset = view.liveset else { return [] }
+        guard let core else { return [] }
         let late = core.lateHosts
+        // While the record, the reports and the liveset stay the same, only a late host changes the answer.
+        if homes.isResting, lateAtRest == late { return [] }
+        lateAtRest = nil
+        guard let record = core.orders.record, let liveset = view.liveset else { return [] }
         var addresses: [Int: String] = [:]
         for row in liveset.wards(among: digest.busyHosts, late: late) {
             addresses[row] = core.payloads[row]?.report.hypervisor?.migrationURI
         }
         let owing = addresses.filter { late.contains($0.key) || !liveset.canReport($0.key) }
         driver.watchPeers(Set(addresses.values), polling: Set(owing.values))
-        guard !owing.isEmpty else { return [] }
+        guard !owing.isEmpty else {
+            lateAtRest = late
+            return []
+        }
         return record.vms.compactMap { vm in
             guard let order = vm.startOrders.first, order.isRunning,
                 let address = owing[order.host], let reportedAt = core.lastSign(of: order.host),
@@ -257,6 +266,13 @@ final class DefinitionFollower: LoopPart {
     func keepCopy() {
         guard let copies, var copy = view.copy ?? firstCopy else { return }
         settle(.localCopy, copies.error)
+        let edits = hypervisor.edits.filter { $0.diskTrail != nil }
+        if view.copy != nil, copy.record.version == newestKnownVersion, copy.drifts == hypervisor.drifts,
+            copy.hosts == view.hosts, copy.homes == homes.keptState, copy.boot == settings.boot,
+            copy.edits == edits, copy.stalls == hypervisor.stalls, copy.unwatched.isEmpty
+        {
+            return
+        }
         if let orders = core?.orders, let record = newestKnownRecord {
             copy.own = orders.host
             copy.record = record
@@ -267,13 +283,7 @@ final class DefinitionFollower: LoopPart {
         copy.drifts = hypervisor.drifts
         copy.homes = homes.keptState
         copy.stalls = hypervisor.stalls
-        copy.edits = hypervisor.edits.filter { $0.diskTrail != nil }
-        if let former = view.copy, former.record.version == copy.record.version, former.drifts == copy.drifts,
-            former.hosts == copy.hosts, former.homes == copy.homes, former.boot == copy.boot,
-            former.edits == copy.edits, former.stalls == copy.stalls, former.unwatched.isEmpty
-        {
-            return
-        }
+        copy.edits = edits
         view.copy = copy
         copies.save(copy)
     }

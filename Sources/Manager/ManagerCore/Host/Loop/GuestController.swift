@@ -93,8 +93,9 @@ final class GuestController: LoopPart {
     }
 
     func listed(_ guests: [Guest]) -> [ListedGuest] {
-        guests.map { guest in
-            var listed = ListedGuest(guest)
+        zip(guests, shared.runningGuests(guests)).map { guest, running in
+            let number = guest.incarnation == .none ? nil : guest.incarnation.rawValue
+            var listed = ListedGuest(guest: running, number: number)
             guard let index = guest.orderID.flatMap({ digest.ownIndex[$0] }) else { return listed }
             let state = listed.guest.orderID.flatMap { supervisor.states[$0] }
             listed.guest.error = state?.error
@@ -510,13 +511,5 @@ extension StartOrderResult.Outcome {
         case .saved: self = .saved
         case .migratedOut: self = .migratedOut
         }
-    }
-}
-
-extension ListedGuest {
-    /// The guest as the driver lists it.
-    init(_ guest: Guest) {
-        let number = guest.incarnation == .none ? nil : guest.incarnation.rawValue
-        self.init(guest: RunningGuest(guest), number: number)
     }
 }

@@ -37,6 +37,7 @@ final class HomeController: LoopPart {
         var news: Int?
         var liveset: LivesetSnapshot?
         var store: HomeStore
+        var canRead: Bool
     }
 
     init(_ shared: LoopState, reader: RecordReader) {
@@ -100,6 +101,11 @@ final class HomeController: LoopPart {
 
     /// Brings `self.followed` up to date.
     func followRecord() {
+        if let basis, basis.changes.isEmpty, decider.store.changes.isEmpty, basis.news == core?.newsCount,
+            basis.version == newestKnownVersion
+        {
+            return
+        }
         guard let core, let liveset = view.liveset, view.readAt != nil,
             let base = newestKnownRecord ?? blankRecord
         else { return }
@@ -121,10 +127,12 @@ final class HomeController: LoopPart {
     }
 
     /// Defines and undefines VMs, so that the hypervisor has exactly those whose home is this host.
-    func keepHomes(_ now: MonotonicInstant) {
+    ///
+    /// `isQuiet` is as in `IdleMonitor`.
+    func keepHomes(isQuiet: Bool, _ now: MonotonicInstant) {
         followRecord()
         driver.takeNews().forEach(take)
-        let guests = driver.guests().map { RunningGuest($0) }
+        let guests = shared.runningGuests(driver.guests())
         let sources = driver.revision.map {
             Sources(
                 revision: $0,
@@ -132,10 +140,11 @@ final class HomeController: LoopPart {
                 record: basis?.version,
                 news: basis?.news,
                 liveset: view.liveset,
-                store: decider.store
+                store: decider.store,
+                canRead: reader.canRead(now)
             )
         }
-        isResting = view.isIdle && sources != nil && sources == compared
+        isResting = isQuiet && sources != nil && sources == compared
         guard !isResting else { return reportClaims() }
         compared = compare(guests, now) ? sources : nil
     }
@@ -194,7 +203,14 @@ final class HomeController: LoopPart {
         autostart(followed, domains)
         followRecord()
         return chores.isEmpty && report.missing.isEmpty && self.decider.missingSince.isEmpty
-            && sought.count == soughtSince.count
+            && sought.count == soughtSince.count && autostarts.isEmpty && awaitedReadings.isEmpty
+            && !awaitsBeat(followed)
+    }
+
+    /// Whether a host's report is older than a VM's move away from it, so that its next beat is evidence.
+    private func awaitsBeat(_ followed: FollowedRecord) -> Bool {
+        let moved = followed.record.vms.filter { $0.handovers?.beats.isEmpty == false }
+        return moved.contains { vm in core?.payloads.values.contains { vm.outdates($0.report) } == true }
     }
 
     /// Asks for a new list when another host has lost a definition; returns `HomeReport.sought` ([OWN-4]).

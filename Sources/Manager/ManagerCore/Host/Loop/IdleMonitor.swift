@@ -10,14 +10,29 @@ struct IdleMonitor {
         var guests: [ListedGuest]
         var newsCount: Int?
         var silent: Set<Int>?
+        var results: [StartOrderResult]?
         var facts: HostFacts?
         var answers: [HostAnswer]
         var hypervisor: HypervisorReport
         var errors: [ManagerPart: String]
     }
 
+    /// What may wait for time to pass, and so can change although the inputs do not.
+    struct Waits {
+        /// Some work of this host is under way.
+        var onHost: Bool
+        /// Some VM is not where it should be.
+        var forVMs: Bool
+        /// This host has to decide as master, or has not opened the record areas.
+        var forDecision: Bool
+        var isMaster: Bool
+    }
+
     private var last: Inputs?
     private var wasWaiting = true
+    private var wasBusy = true
+    /// The last turn found nothing new, and no work of this host.
+    private(set) var isQuiet = false
     /// The turn that was judged last may have a different result from the turn before it.
     private(set) var hasWork = true
     /// Grows with each turn whose inputs are new.
@@ -27,19 +42,23 @@ struct IdleMonitor {
     /// How long the manager stays busy after a change, because further changes usually follow.
     private static func alertness(isWoken: Bool) -> TimeSpan { isWoken ? .milliseconds(150) : .seconds(3) }
 
-    /// `isSettled` says that no decision waits for time to pass, and `isWoken` that hosts announce changes.
-    mutating func isIdle(_ inputs: Inputs, isSettled: Bool, isWoken: Bool, now: MonotonicInstant) -> Bool {
+    /// `isWoken` says that hosts announce changes.
+    ///
+    /// While the pool has a fault, the manager polls often, but it has no work without news.
+    mutating func isIdle(_ inputs: Inputs, _ waits: Waits, isWoken: Bool, now: MonotonicInstant) -> Bool {
         let isCalm = inputs.liveset.map {
             $0.poolState == .active && $0.isMember && $0.liveset.isSubset(of: $0.storageLive)
         }
-        let isWaiting = !isSettled || isCalm != true || !inputs.errors.isEmpty
+        let isUnsettled = waits.forVMs || isCalm != true || !inputs.errors.isEmpty
+        let isWaiting =
+            waits.onHost || waits.forDecision || waits.isMaster && waits.forVMs
+            || inputs.liveset?.isFencing == true
         let isNew = inputs != last
-        if isNew { changeCount += 1 }
+        if isNew { (last, changeCount) = (inputs, changeCount + 1) }
         hasWork = exchange(&wasWaiting, with: isWaiting) || isWaiting || isNew
-        if hasWork {
-            last = inputs
-            busyAt = now
-        }
+        isQuiet = !isNew && !waits.onHost
+        let isBusy = isWaiting || isUnsettled
+        if exchange(&wasBusy, with: isBusy) || isBusy || isNew { busyAt = now }
         return now - busyAt > IdleMonitor.alertness(isWoken: isWoken)
     }
 }

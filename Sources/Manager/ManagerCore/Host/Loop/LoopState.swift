@@ -22,6 +22,7 @@ final class LoopState {
     var isApart = false
     /// When `host evacuate` last said that this host shuts down.
     var shutdownAnnouncedAt = MonotonicInstant.distantPast
+    private var converted: (from: [Guest], to: [RunningGuest]) = ([], [])
 
     init(
         settings: ManagerLoop.Settings,
@@ -38,6 +39,12 @@ final class LoopState {
         self.operators = operators
         self.log = log
         view = ManagerView(host: settings.host)
+    }
+
+    /// The driver's guests in the form of reports, which is made again only when they have changed.
+    func runningGuests(_ guests: [Guest]) -> [RunningGuest] {
+        if guests != converted.from { converted = (guests, guests.map { RunningGuest($0) }) }
+        return converted.to
     }
 }
 
@@ -93,7 +100,15 @@ extension LoopPart {
 
     /// The adopted record, or this host's copy if that is newer, as it is on a restored statefile.
     var newestKnownRecord: PoolRecord? {
-        [core?.orders.record, view.copy?.record].compactMap(\.self).max { $0.version < $1.version }
+        let adopted = core?.orders.record
+        guard let kept = view.copy?.record else { return adopted }
+        return adopted.flatMap { $0.version >= kept.version ? $0 : nil } ?? kept
+    }
+
+    /// The version of `newestKnownRecord`, without a copy of the record.
+    var newestKnownVersion: RecordVersion? {
+        let adopted = shared.core?.orders.record?.version
+        return shared.view.copy.map { max($0.record.version, adopted ?? .zero) } ?? adopted
     }
 
     /// Records and logs the beginning or end of a problem.

@@ -127,7 +127,7 @@ package final class ManagerLoop: LoopPart {
         if !answers.isEmpty { publish() }
         answers.forEach(operators.settle)
         controller.takeEnds()
-        homes.keepHomes(now)
+        homes.keepHomes(isQuiet: rest.isQuiet, now)
         protector.work(now)
         follower.followHypervisor(now)
         controller.forgetEndedOrders()
@@ -149,22 +149,13 @@ package final class ManagerLoop: LoopPart {
             guests: controller.listed(guests),
             newsCount: core?.newsCount,
             silent: core?.silentHosts,
+            results: core?.orders.results,
             facts: facts(services.facts, missing),
             answers: services.answers + (protector.answers + trials.answers).sorted { $0.id < $1.id },
             hypervisor: hypervisor,
             errors: errors
         )
-        let isSettled =
-            digest.isSettled && !controller.hadActions && startGuard.handStarts.isEmpty && homes.isIdle
-            && protector.isIdle && trials.isIdle && mover.isIdle && mirrors.isIdle
-            && core?.hasDecided == true
-            && core?.requests.isEmpty == true
-        view.isIdle = rest.isIdle(
-            inputs,
-            isSettled: isSettled,
-            isWoken: core?.orders.record != nil,
-            now: now
-        )
+        view.isIdle = rest.isIdle(inputs, waits, isWoken: core?.orders.record != nil, now: now)
         if !rest.hasWork {
             core?.keepBeating(now: now, wallSeconds: host.wallSeconds)
         } else {
@@ -179,6 +170,17 @@ package final class ManagerLoop: LoopPart {
         publish()
         guard core != nil, reader.current == nil, !isMoving else { return reader.nextPoll }
         return min(reader.nextPoll, reader.nextReading(isAwaited: startGuard.awaitsReading))
+    }
+
+    private var waits: IdleMonitor.Waits {
+        IdleMonitor.Waits(
+            onHost: controller.hadActions || !startGuard.handStarts.isEmpty || !homes.isIdle
+                || !protector.isIdle || !trials.isIdle || !mover.isIdle || !mirrors.isIdle
+                || core?.requests.isEmpty == false,
+            forVMs: !digest.isSettled,
+            forDecision: core?.hasDecided != true,
+            isMaster: core?.role != MasterRole.none
+        )
     }
 
     private func missingStorages() -> MissingStorages {
@@ -421,7 +423,7 @@ package final class ManagerLoop: LoopPart {
         noteTurn(at: host.now())
         view.totalMiB = driver.totalMiB
         view.cpuModels = driver.capabilities.cpuModels
-        if rest.hasWork { view.guests = driver.guests().map { RunningGuest($0) } }
+        if rest.hasWork { view.guests = shared.runningGuests(driver.guests()) }
         operators.publish(view)
     }
 }

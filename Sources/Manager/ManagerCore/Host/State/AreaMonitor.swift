@@ -1,9 +1,14 @@
+import DaemonAPI
 import PoolModel
 
 /// Keeps what the areas and the slots say of each manager, and knows which areas can have changed ([REC-4]).
 struct AreaMonitor: Sendable {
     /// The newest payload of each host's area, with its newest beat.
     private(set) var payloads: [Int: RecordPayload] = [:]
+    /// The newest record in `payloads`.
+    @Boxed private(set) var newestRecord: PoolRecord?
+    /// By row: the requests to hosts in `payloads`; a row without any is left out.
+    private(set) var tasks: [Int: [HostRequest]] = [:]
     private(set) var damaged: [Int: String] = [:]
     /// Grows whenever a reading shows more than signs of life.
     private(set) var newsCount = 0
@@ -20,6 +25,7 @@ struct AreaMonitor: Sendable {
 
     mutating func forgetAreas() {
         payloads = [:]
+        (newestRecord, tasks) = (nil, [:])
         sequences = [:]
         beats = [:]
     }
@@ -39,6 +45,7 @@ struct AreaMonitor: Sendable {
             for row in areas.indices where !silent.contains(row) { watchedSince[row] = now }
         }
         readAt = now
+        var hasNewPayloads = false
         for (row, area) in areas.enumerated() {
             switch area {
             case .blank: break
@@ -50,8 +57,9 @@ struct AreaMonitor: Sendable {
                 let former = payloads[row]
                 // Reusing the former payload keeps the last beat, and a record that the reader now skips as
                 // old.
+                var isReused = false
                 if sequence == sequences[row], let former, former.master != nil || payload.master == nil {
-                    payload = former
+                    (payload, isReused) = (former, true)
                 }
                 if let beat = beats[row]?.beat, beat.sequence == sequence, beat.count > payload.report.beat {
                     payload.report.beat = beat.count
@@ -62,11 +70,15 @@ struct AreaMonitor: Sendable {
                     changedAt[row] = now
                     watchedSince[row] = now
                 }
-                if former?.saysTheSame(as: payload) != true { newsCount += 1 }
+                if !isReused, former?.saysTheSame(as: payload) != true { newsCount += 1 }
+                hasNewPayloads = hasNewPayloads || !isReused
                 sequences[row] = sequence
                 payloads[row] = payload
             }
         }
+        guard hasNewPayloads else { return }
+        newestRecord = payloads.values.compactMap { $0.master }.max { $0.version < $1.version }
+        tasks = payloads.compactMapValues { $0.report.tasks }
     }
 
     /// When the slot of `row` last confirmed that its area is unchanged since it was read; nil if it does

@@ -24,9 +24,7 @@ extension ManagerState {
     var beatShownAt: MonotonicInstant { areaMonitor.beats[orders.host]?.since ?? .distantPast }
 
     /// The newest record in any area, as far as it was read.
-    package var newestRecord: PoolRecord? {
-        payloads.values.lazy.compactMap(\.master).max { $0.version < $1.version }
-    }
+    package var newestRecord: PoolRecord? { areaMonitor.newestRecord }
 
     /// The master's answer to a request; nil while it has not answered.
     package func answer(to id: String) -> HostAnswer? { newestRecord?.answers.first { $0.id == id } }

@@ -7,7 +7,9 @@ extension ManagerView {
     /// A dead host cannot withdraw its requests, so those of a silent manager do not count.
     package var tasks: [HostRequest] {
         guard let core else { return [] }
-        let others = core.payloads.compactMapValues { $0.report.tasks }.filter {
+        guard !core.requests.isEmpty || !core.areaMonitor.tasks.isEmpty || core.newestRecord?.sequence != nil
+        else { return [] }
+        let others = core.areaMonitor.tasks.filter {
             $0.key != core.orders.host && !core.silentHosts.contains($0.key)
         }
         var all = core.tasks + others.values.joined()

@@ -47,10 +47,13 @@ extension FenceAgentDecider {
             health[level.id]?.request = nil
             followCheck(lives, now: now)
         }
+        guard health.values.contains(where: { $0.error != nil || $0.isAlerted }) else { return }
         for level in levels where speaks(about: level.host, lives) { alert(level) }
     }
 
     private mutating func nextToCheck(_ lives: IncarnationsReport, now: MonotonicInstant) -> FenceLevel? {
+        let isAnyDue = health.values.contains { $0.request != nil || now >= $0.dueAt ?? now }
+        guard isAnyDue || health.count < levels.count else { return nil }
         if let asked = levels.first(where: { health[$0.id]?.request != nil }) { return asked }
         guard lives.isActive, !lives.isUnsettled(at: now) else { return nil }
         // Stagger the hosts' first checks, because a management board allows only a few sessions.

@@ -78,6 +78,9 @@ package struct FenceAgentDecider: Sendable {
             || verification != nil
     }
 
+    /// The hosts with a level of agents that has lied, by name.
+    var hostsWithLiars: [String] { Set(levels.filter { !trust.trusts($0.id) }.map { $0.host }).sorted() }
+
     package func report(now: MonotonicInstant) -> FenceListReport {
         FenceListReport(
             levels: levels.map { level in
@@ -104,6 +107,7 @@ package struct FenceAgentDecider: Sendable {
 
     /// Distrusts the agents that said *off* about a life that still shows signs.
     private mutating func judgeClaims(_ lives: IncarnationsReport) {
+        guard !claims.isEmpty else { return }
         for level in levels {
             let host = lives.host(named: level.host)
             guard let verdict = claims[level.id]?.judge(host, lives) else { continue }
