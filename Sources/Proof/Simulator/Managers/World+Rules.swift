@@ -120,7 +120,7 @@ extension World {
                 let objection = unfit.first { $0.name == liveset.name(row) }?.obstacle
                 let isSilent = view.core?.silentHosts.contains(row) == true
                 if liveset.members[row] != number || isSilent
-                    || objection?.contains("has not reported") == false
+                    || objection != nil && objection != HostObstacle.notReportedInView.reason
                 {
                     promise.lost.insert(row)
                 }
@@ -129,20 +129,19 @@ extension World {
                 requests.promise = promise
 
                 for vm in record.vms
-                where vm.needsStart && !promise.bound.contains(vm.name)
-                    && vm.note.hasPrefix(UnplacedVM.firstWord)
-                    && vm.holds.isEmpty && !hasLostCopy(vm, since: promise.madeAt)
-                {
+                where vm.needsStart && !promise.bound.contains(vm.name) && vm.holds.isEmpty {
+                    guard let reason = vm.wait, case .noHost = reason, !hasLostCopy(vm, since: promise.madeAt)
+                    else { continue }
                     broken(
                         "PROMISE",
                         "\(promise.failures) failures were promised,"
-                            + " and after \(promise.lost.count) \(vm.name) \(vm.note)"
+                            + " and after \(promise.lost.count) \(vm.name) \(reason)"
                     )
                 }
             }
         }
         guard let wanted = record.failuresToTolerateNow,
-            record.maintenance == nil,
+            record.maintenance == nil, areChecksCurrent,
             unfit.allSatisfy({ host in !liveset.members.keys.contains { liveset.name($0) == host.name } }),
             record.vms.allSatisfy({
                 $0.moveTo == nil

@@ -70,7 +70,7 @@ struct AreaMonitor: Sendable {
                     changedAt[row] = now
                     watchedSince[row] = now
                 }
-                if !isReused, former?.saysTheSame(as: payload) != true { newsCount += 1 }
+                if !isReused, former?.hasNews(since: payload) != false { newsCount += 1 }
                 hasNewPayloads = hasNewPayloads || !isReused
                 sequences[row] = sequence
                 payloads[row] = payload
