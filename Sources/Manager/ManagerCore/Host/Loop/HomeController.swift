@@ -39,6 +39,7 @@ final class HomeController: LoopPart {
         var news: Int?
         var liveset: LivesetSnapshot?
         var store: HomeStore
+        var canRead: Bool
     }
 
     init(_ shared: LoopState, reader: RecordReader) {
@@ -102,6 +103,11 @@ final class HomeController: LoopPart {
 
     /// Brings `self.followed` up to date.
     func followRecord() {
+        if let basis, basis.changes.isEmpty, decider.store.changes.isEmpty, basis.news == core?.newsCount,
+            basis.version == newestKnownVersion
+        {
+            return
+        }
         guard let core, let liveset = view.liveset, view.readAt != nil,
             let base = newestKnownRecord ?? blankRecord
         else { return }
@@ -123,10 +129,12 @@ final class HomeController: LoopPart {
     }
 
     /// Defines and undefines VMs, so that the hypervisor has exactly those whose home is this host.
-    func keepHomes(_ now: MonotonicInstant) {
+    ///
+    /// `isQuiet` is as in `IdleMonitor`.
+    func keepHomes(isQuiet: Bool, _ now: MonotonicInstant) {
         followRecord()
         driver.takeNews().forEach(take)
-        let guests = driver.guests().map { RunningGuest($0) }
+        let guests = shared.runningGuests(driver.guests())
         let sources = driver.revision.map {
             Sources(
                 revision: $0,
@@ -134,10 +142,11 @@ final class HomeController: LoopPart {
                 record: basis?.version,
                 news: basis?.news,
                 liveset: view.liveset,
-                store: decider.store
+                store: decider.store,
+                canRead: reader.canRead(now)
             )
         }
-        isResting = view.isIdle && sources != nil && sources == compared
+        isResting = isQuiet && sources != nil && sources == compared
         guard !isResting else { return reportClaims() }
         compared = compare(guests, now) ? sources : nil
     }
@@ -196,7 +205,14 @@ final class HomeController: LoopPart {
         autostart(followed, domains)
         followRecord()
         return chores.isEmpty && report.missing.isEmpty && self.decider.missingSince.isEmpty
-            && sought.count == soughtSince.count
+            && sought.count == soughtSince.count && autostarts.isEmpty && awaitedReadings.isEmpty
+            && !awaitsBeat(followed)
+    }
+
+    /// Whether a host's report is older than a VM's move away from it, so that its next beat is evidence.
+    private func awaitsBeat(_ followed: FollowedRecord) -> Bool {
+        let moved = followed.record.vms.filter { $0.handovers?.beats.isEmpty == false }
+        return moved.contains { vm in core?.payloads.values.contains { vm.outdates($0.report) } == true }
     }
 
     /// Asks for a new list when another host has lost a definition; returns `HomeReport.sought` ([OWN-4]).
@@ -316,7 +332,9 @@ final class HomeController: LoopPart {
             let isAdmitted = ownership(of: vm).map {
                 $0.refusal(of: .arrival, on: core.orders.host, isRecorded: move.isRecorded(core)) == nil
             }
-            if isAdmitted != true || !arrive(vm, keepsCopy: keepsCopy, followed) { moves[uuid] = move }
+            if isAdmitted != true || !arrive(vm, keepsCopy: keepsCopy, isCold: true, followed) {
+                moves[uuid] = move
+            }
         case .release(let uuid):
             guard decider.store.changes.last(where: { $0.uuid == uuid })?.kind != .release,
                 tracked(uuid).map(driver.save) == true
@@ -667,11 +685,11 @@ final class HomeController: LoopPart {
         let isNew =
             digest != nil && digest != claim.formerCopy && digest != decider.store.recorded[vm.uuid]
             && !settings.mutation.arrivalTakesRecorded
-        return arrive(vm, keepsCopy: isNew || isSettled(vm), followed)
+        return arrive(vm, keepsCopy: isNew || isSettled(vm), isCold: claim.entry != .arrival, followed)
     }
 
     /// Makes this host the VM's home; false while the hypervisor does not describe it.
-    private func arrive(_ vm: VMEntry, keepsCopy: Bool, _ followed: FollowedRecord) -> Bool {
+    private func arrive(_ vm: VMEntry, keepsCopy: Bool, isCold: Bool, _ followed: FollowedRecord) -> Bool {
         guard let core, let home = vm.home, let recorded = followed.record.definition(of: vm) else {
             return false
         }
@@ -696,7 +714,8 @@ final class HomeController: LoopPart {
         let proof = HomeChange.Sources(
             boot: settings.boot,
             seen: followed.record.version,
-            beats: sources.filter { $0.key != own }.mapValues(\.beat)
+            beats: sources.filter { $0.key != own }.mapValues(\.beat),
+            isCold: isCold ? true : nil
         )
         let change = make(.arrival(from: home, definition, sources: proof), of: vm.uuid, by: "")
         if keepsCopy {
