@@ -66,7 +66,7 @@ struct AccountTests {
 
     @Test("a death counts also if the host's reboot proves it before the next view")
     mutating func quickReboot() throws {
-        pool.record.update("db") { $0.suspicion = .init(hosts: ["lab4", "lab5"], seconds: 0) }
+        pool.record.update("db") { $0.health.suspicion = .init(hosts: ["lab4", "lab5"], seconds: 0) }
         pool.certify(try #require(pool.place("db")))
         pool.liveset.certificates[0].clause = .newBoot
         // The master first waits for the report of the new boot.
@@ -119,7 +119,7 @@ struct AccountTests {
         for name in ["a", "z"] { pool.register(name, order: 1, host: 1, with: &decider) }
         settle()
         for name in ["db", "a"] {
-            pool.record.update(name) { $0.suspicion = .init(hosts: ["lab5"], seconds: 0) }
+            pool.record.update(name) { $0.health.suspicion = .init(hosts: ["lab5"], seconds: 0) }
         }
         try kill()
         #expect(pool.record.ledger.entries.filter { $0.kind == .ordered }.suffix(2).map(\.vm) == ["z", "db"])

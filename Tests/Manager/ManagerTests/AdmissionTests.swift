@@ -164,7 +164,7 @@ struct AdmissionTests {
         pool.end("a", outcome: .shutDown)
         pool.decide(&decider)
         #expect(pool.place("a") == nil)
-        #expect(pool.record.vm("a")?.isWantedOn == false)
+        #expect(pool.record.vm("a")?.desired.isOn == false)
         pool.end("b", outcome: .saved)
         pool.decide(&decider)
         pool.decide(&decider)

@@ -9,7 +9,7 @@ struct DiskMoveTests {
     private var pool = PoolFixture(hostCount: 3)
     private var decider = RestartDecider()
     private let copy = DiskMove.Copy(device: "vda", from: "/local/db", to: "/srv/db")
-    private var move: DiskMove? { pool.record.vm("db")?.diskMove }
+    private var move: DiskMove? { pool.record.vm("db")?.storage.move }
 
     init() {
         pool.register("db", host: 1, with: &decider)
@@ -63,6 +63,6 @@ struct DiskMoveTests {
         pool.certify(1)
         pool.decide(&decider)
         #expect(move?.stage == .finishing && move?.keepsCopies == true && move?.resumesGuest == false)
-        #expect(pool.record.vm("db")?.holds == [])
+        #expect(pool.record.vm("db")?.preconditions.holds == [])
     }
 }

@@ -124,18 +124,18 @@ struct EmptyingTests {
     func failedReturn() throws {
         var lab = RunningPool(hosts: 2, ["a": (0, 100)])
         reboot(1, &lab)
-        lab.pool.record.update("a") { $0.movedFrom = 1 }
+        lab.pool.record.update("a") { $0.migration.movedFrom = 1 }
         lab.pool.reports[1]?.boot = "next"
         for _ in 0..<3 { try failMigration(&lab) }
         lab.wait(3)
         #expect(lab.pool.record.sequence?.outcome?.message.contains("a does not return to lab2") == true)
-        #expect(lab.pool.record.vm("a")?.moveTo == nil)
+        #expect(lab.pool.record.vm("a")?.migration.request == nil)
     }
 
     @Test("a VM that cannot return still leaves a host in maintenance")
     func returnWithoutRoom() {
         var lab = RunningPool(["a": (0, 300), "big": (1, 900)])
-        lab.pool.record.update("a") { $0.moveTo = MoveRequest(host: 1, isReturn: true) }
+        lab.pool.record.update("a") { $0.migration.request = MoveRequest(host: 1, isReturn: true) }
         #expect(lab.ask(MaintenanceRequest(host: 0, isOn: true)) == nil)
         #expect(lab.target("a") == 2)
     }

@@ -40,11 +40,11 @@ struct HoldTests {
     mutating func old(story: String, hasMaster: Bool) {
         play(story, hasMaster: hasMaster)
         vm.endHolds(by: StartOverrides(trustsRecord: true))
-        #expect(vm.holds.count == 1)
+        #expect(vm.preconditions.holds.count == 1)
         var overrides = StartOverrides()
         overrides.oldDisks = [String(vm.definitionHash.prefix(1))]
         vm.endHolds(by: overrides)
-        #expect(vm.holds.isEmpty)
+        #expect(vm.preconditions.holds.isEmpty)
     }
 
     @Test(
@@ -54,7 +54,7 @@ struct HoldTests {
     )
     mutating func current(story: String, hasMaster: Bool) {
         play(story, hasMaster: hasMaster)
-        #expect(vm.holds.isEmpty)
+        #expect(vm.preconditions.holds.isEmpty)
     }
 
     @Test mutating func aStartByHandIsJudgedByItsOwnDefinition() {
@@ -67,22 +67,22 @@ struct HoldTests {
         let others: [Hold] = [
             .blockJob(from: "x", to: "y"), .definitionUnknown(cause: .stateLost), .boundHostRemoved,
         ]
-        vm.holds = others + [.newerImage(disk: "b", candidates: ["a"], sign: .commit)]
+        vm.preconditions.holds = others + [.newerImage(disk: "b", candidates: ["a"], sign: .commit)]
         play("bxz")
-        #expect(vm.holds.count == 4)
+        #expect(vm.preconditions.holds.count == 4)
         play("axz")
-        #expect(vm.holds == others)
+        #expect(vm.preconditions.holds == others)
     }
 
     @Test mutating func theTargetOfABlockJobHoldsNoOtherVM() {
-        vm.holds = [.blockJob(from: "a", to: "b")]
+        vm.preconditions.holds = [.blockJob(from: "a", to: "b")]
         var record = PoolRecord(version: .zero, master: 0, masterNumber: 0)
         record.add(vm, definition: "a")
         #expect(PoolDisks(record, reports: [ManagerReport]()).foreign == ["b"])
     }
 
     @Test mutating func theRecordKeepsHolds() throws {
-        vm.holds = [.boundHostRemoved]
+        vm.preconditions.holds = [.boundHostRemoved]
         vm.spec.policy = VMPolicy()
         let text = String(decoding: try JSONEncoder().encode(vm), as: UTF8.self)
         #expect(try JSONDecoder().decode(VMEntry.self, from: Data(text.utf8)) == vm)

@@ -51,7 +51,9 @@ struct HomeTests {
 
     @Test("a change that stays in a dead host's report is taken once")
     mutating func once() {
-        #expect(pool.record.vm("db")?.home?.host == 1 && pool.record.vm("db")?.isWantedOn == false)
+        #expect(
+            pool.record.vm("db")?.ownership.home?.host == 1 && pool.record.vm("db")?.desired.isOn == false
+        )
         pool.ask(RemoveRequest(name: "db"), with: &decider)
         pool.decide(&decider)
         #expect(pool.record.vms.isEmpty && pool.record.released?.map(\.host) == [1])
@@ -60,7 +62,7 @@ struct HomeTests {
     @Test("changes of several hosts count in the order in which they were made")
     mutating func order() throws {
         report(.autostart, from: 1)
-        let home = try #require(pool.record.vm("db")?.home)
+        let home = try #require(pool.record.vm("db")?.ownership.home)
         report(.arrival(from: home, definition("moved"), sources: formerBoot), from: 2)
         report(.release, from: 2)
         pool.decide(&decider)
@@ -96,7 +98,7 @@ struct HomeTests {
         pool.reports[2]?.hypervisor?.homes?.mode = .outside
         pool.liveset.liveset.remove(2)
         var vm = try #require(pool.record.vm("db"))
-        vm.overrides = StartOverrides(trustsRecord: true)
+        vm.preconditions.overrides = StartOverrides(trustsRecord: true)
         let ownership = Evidence(liveset: pool.liveset, reports: pool.reports).ownership(
             of: vm,
             in: pool.record
@@ -117,12 +119,12 @@ struct HomeTests {
 
     @Test("an arrival that is reported late does not bring an old definition back")
     mutating func lateArrival() throws {
-        let home = try #require(pool.record.vm("db")?.home)
+        let home = try #require(pool.record.vm("db")?.ownership.home)
         edit("edited", on: 1)
         pool.decide(&decider)
         report(.arrival(from: home, definition("first"), sources: formerBoot), from: 2)
         pool.decide(&decider)
-        #expect(text == "edited" && pool.record.vm("db")?.home == home)
+        #expect(text == "edited" && pool.record.vm("db")?.ownership.home == home)
     }
 
     @Test("a VM that has left gets no order until the operator confirms it", arguments: [false, true])
@@ -148,13 +150,20 @@ struct HomeTests {
         )
         if !isSourceLate { report(.departure(wasArriving: false), from: 1) }
         report(
-            .arrival(from: try #require(pool.record.vm("db")?.home), definition("moved"), sources: sources),
+            .arrival(
+                from: try #require(pool.record.vm("db")?.ownership.home),
+                definition("moved"),
+                sources: sources
+            ),
             from: 2
         )
         pool.decide(&decider)
         if isSourceLate { report(.departure(wasArriving: false), from: 1) }
         pool.decide(&decider)
-        #expect(pool.record.vm("db")?.holds == [] && pool.record.vm("db")?.home?.host == 2 && text == "moved")
+        #expect(
+            pool.record.vm("db")?.preconditions.holds == [] && pool.record.vm("db")?.ownership.home?.host == 2
+                && text == "moved"
+        )
     }
 
     @Test("no order is given while the home admits a start by hand")

@@ -13,7 +13,9 @@ struct HostNeedsTests {
         var decider = RestartDecider()
         pool.register("db", host: 0, with: &decider)
         (needs.uuid, needs.secrets) = ("u", ["s"])
-        pool.record.update("db") { [needs] in ($0.needs, $0.home) = (needs, Home(host: 0, token: "t")) }
+        pool.record.update("db") { [needs] in
+            ($0.needs, $0.ownership.home) = (needs, Home(host: 0, token: "t"))
+        }
     }
 
     @Test(

@@ -92,7 +92,7 @@ struct LargeRecordTests {
         let text = String(repeating: "x", count: 900)
         var home = HypervisorReport()
         home.edits = [NewDefinition(text: text, basedOn: ContentHash.of("0"), needs: GuestNeeds(uuid: "vm0"))]
-        pool.record.update("vm0") { $0.home = Home(host: 0, token: Home.found) }
+        pool.record.update("vm0") { $0.ownership.home = Home(host: 0, token: Home.found) }
         pool.reports[0]?.hypervisor = home
         pool.decide(&decider)
         #expect(pool.record.vm("vm0").flatMap(pool.record.definition) == text)

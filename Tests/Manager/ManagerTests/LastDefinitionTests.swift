@@ -25,7 +25,8 @@ struct LastDefinitionTests {
         pool.certify(1)
         pool.decide(&decider)
         #expect(pool.startOrder("db")?.host != 1)
-        let isHeld = pool.record.vm("db")?.holds.contains { $0.ends(with: .hostReturned) } == true
+        let isHeld =
+            pool.record.vm("db")?.preconditions.holds.contains { $0.ends(with: .hostReturned) } == true
         #expect(isHeld == (lastPhase != "member"))
         // The host is back, and has kept no change of that run.
         var (report, hypervisor) = (PoolFixture.report(1, number: 2), HypervisorReport())
@@ -33,6 +34,9 @@ struct LastDefinitionTests {
         report.hypervisor = hypervisor
         pool.reports[1] = report
         pool.decide(&decider)
-        #expect(pool.record.vm("db")?.holds == [] && pool.record.vm("db")?.unreportedOrder == nil)
+        #expect(
+            pool.record.vm("db")?.preconditions.holds == []
+                && pool.record.vm("db")?.preconditions.unreportedOrder == nil
+        )
     }
 }

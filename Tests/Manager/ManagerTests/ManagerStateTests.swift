@@ -88,7 +88,7 @@ struct ManagerStateTests {
         var core = core()
         core.learn(PoolFixture().liveset)
         var found = order("db", host: 0, epoch: PoolFixture.epoch - 1)
-        found.update("db") { ($0.startOrders, $0.search) = ([], nil) }
+        found.update("db") { ($0.startOrders, $0.preconditions.search) = ([], nil) }
         core.learn(AreaReading(number: core.beginReading(), areas: [.blank, other(found), .blank]), now: now)
         turn(&core)
         #expect(core.nextWrite()?.payload.master?.vm("db")?.startOrders == [])

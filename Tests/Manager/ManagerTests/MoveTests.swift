@@ -70,8 +70,8 @@ struct MoveTests {
         pool.reports[2]?.running[0].state = .running
         pool.decide(&decider)
         #expect(pool.startOrder("db")?.isRunning == true)
-        #expect(pool.record.vm("db")?.moveTo == nil)
-        #expect(pool.record.vm("db")?.failures == 0)
+        #expect(pool.record.vm("db")?.migration.request == nil)
+        #expect(pool.record.vm("db")?.health.failures == 0)
     }
 
     @Test("just after a new view, a move waits for the destination's report", arguments: [true, false])

@@ -13,7 +13,7 @@ struct NewerDefinitionTests {
     init() {
         lab.pool.searchesAtOnce = false
         lab.needs("db") { $0.disks = ["/old": .write] }
-        lab.pool.record.update("db") { $0.home = Home(host: 1, token: Home.found) }
+        lab.pool.record.update("db") { $0.ownership.home = Home(host: 1, token: Home.found) }
         for host in 0..<3 {
             lab.inspect(host) { _ in }
             lab.pool.reports[host]?.hypervisor?.homes = HomeReport()
@@ -46,7 +46,9 @@ struct NewerDefinitionTests {
     mutating func copy() {
         stop()
         defineCopy()
-        #expect(db?.holds == [.definitionInDoubt(host: "lab3", disks: ["/new"], recorded: ["/old"])])
+        #expect(
+            db?.preconditions.holds == [.definitionInDoubt(host: "lab3", disks: ["/new"], recorded: ["/old"])]
+        )
         #expect(lab.reports.vmConditions.map(\.code) == [.vmInDoubt])
         #expect(lab.ask(MigrateRequest(name: "db", host: 0))?.contains("/new") == true)
         #expect(starts() == false)
@@ -59,7 +61,7 @@ struct NewerDefinitionTests {
         defineCopy()
         lab.pool.reports[2]?.hypervisor?.homes = HomeReport()
         lab.wait(1)
-        #expect(db?.holds.count == 1)
+        #expect(db?.preconditions.holds.count == 1)
         lab.pool.reports[2]?.hypervisor?.homes?.others = []
         #expect(starts())
     }
@@ -86,7 +88,7 @@ struct NewerDefinitionTests {
         defineCopy()
         runOn(beats: CopyMonitor.beatsNeeded)
         lab.lose(1)
-        #expect(db?.holds == [] && lab.pool.place("db") != nil)
+        #expect(db?.preconditions.holds == [] && lab.pool.place("db") != nil)
     }
 
     @Test("the last report of a home that hangs overtakes no copy")
@@ -94,7 +96,7 @@ struct NewerDefinitionTests {
         defineCopy()
         runOn(beats: 2)
         stop()
-        #expect(db?.holds.count == 1 && starts() == false)
+        #expect(db?.preconditions.holds.count == 1 && starts() == false)
     }
 
     @Test("an overtaken copy counts again once it is the only definition")
@@ -164,7 +166,7 @@ struct NewerDefinitionTests {
             if isLocalOnBoth { $0.localDisks = ["/old": DiskHomes.File(inode: 12, localDevice: "8:1 200")] }
         }
         #expect(starts() == isLocalOnBoth)
-        #expect(db?.diskHomes?.files["/old"]?.localDevice == "8:1 100")
+        #expect(db?.storage.homes?.files["/old"]?.localDevice == "8:1 100")
     }
 
     @Test("libvirt's word alone does not take back what the emulator's files have shown")
@@ -173,7 +175,7 @@ struct NewerDefinitionTests {
         var live = LiveDefinition(text: "x", needs: vm.needs)
         (live.openDisks, live.emulatorDisks) = (["/old"], ["/overlay"])
         vm.takeNeeds(of: try #require(NewDefinition(live, of: vm, recorded: "x")))
-        #expect(vm.holds == [.leftDisk(disk: "/old", successors: ["/overlay"])])
+        #expect(vm.preconditions.holds == [.leftDisk(disk: "/old", successors: ["/overlay"])])
         live.emulatorDisks = nil
         #expect(NewDefinition(live, of: vm, recorded: "x") == nil)
     }

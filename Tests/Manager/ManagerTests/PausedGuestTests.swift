@@ -48,7 +48,7 @@ struct PausedGuestTests {
     mutating func oldDisk() {
         (seen.guest.state, seen.hasPartner) = (.running, true)
         #expect(steps(60).isEmpty)
-        seen.vm.holds = [.leftDisk(disk: "base", successors: ["overlay"])]
+        seen.vm.preconditions.holds = [.leftDisk(disk: "base", successors: ["overlay"])]
         #expect(steps(1) == [.abortMigration])
     }
 

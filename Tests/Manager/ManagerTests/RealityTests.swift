@@ -59,7 +59,7 @@ struct RealityTests {
         pool.reports[1]?.hypervisor?.drifts[0].definition?.needs?.disks = ["/third": .write]
         pool.decide(&decider)
         #expect(
-            pool.record.vm("db")?.diskTrail?.left.compactMap { $0.at == nil ? nil : $0.disk } == [
+            pool.record.vm("db")?.storage.trail?.left.compactMap { $0.at == nil ? nil : $0.disk } == [
                 "/disk", "/second",
             ]
         )
@@ -121,7 +121,10 @@ struct RealityTests {
         try reportDrift("own")
         pool.reports[1]?.beat = beat
         loseHost()
-        #expect(Array(pool.record.definitions.values) == [recorded] && pool.record.vm("db")?.holds == [])
+        #expect(
+            Array(pool.record.definitions.values) == [recorded]
+                && pool.record.vm("db")?.preconditions.holds == []
+        )
     }
 
     @Test("the next member with a working manager watches a host, also after that host has failed")
@@ -180,10 +183,11 @@ struct RealityTests {
         run()
         pool.reports[1]?.beatWallSeconds = -5
         loseHost()
-        #expect(pool.record.vm("db")?.diskHistory?.unwatched?.lowerBound == -5)
+        #expect(pool.record.vm("db")?.storage.history?.unwatched?.lowerBound == -5)
         run()
         #expect(
-            pool.startOrder("db")?.isRunning == true && pool.record.vm("db")?.diskHistory?.unwatched == nil
+            pool.startOrder("db")?.isRunning == true
+                && pool.record.vm("db")?.storage.history?.unwatched == nil
         )
     }
 
@@ -214,7 +218,7 @@ struct RealityTests {
             pool.reports[1]?.hypervisor?.inspection.homes = ["u1": homes]
             pool.decide(&decider)
         }
-        #expect(pool.record.vm("db")?.diskHomes?.files["/disk"]?.inode == 7)
+        #expect(pool.record.vm("db")?.storage.homes?.files["/disk"]?.inode == 7)
         let answer = pool.ask(.move(name: "db", host: 2), with: &decider)
         #expect(answer?.text.hasSuffix("is not on a shared file system") == true)
     }

@@ -199,7 +199,7 @@ struct RestartDeciderTests {
         pool.seconds += 5
         pool.decide(&decider)
         #expect(pool.place("db") == 1)
-        #expect(pool.record.vm("db")?.failures == 2)
+        #expect(pool.record.vm("db")?.health.failures == 2)
     }
 
     @Test("lower orders start first; the next one waits until they run and their start-delay is over")
@@ -322,7 +322,7 @@ struct RestartDeciderTests {
         pool.reports[0]?.totalMiB = 0
         pool.register("db", with: &decider)
         #expect(pool.place("db") == nil, "a first start waits for every host")
-        pool.record.update("db") { $0.search = .answeringHosts }
+        pool.record.update("db") { $0.preconditions.search = .answeringHosts }
         pool.decide(&decider)
         #expect(pool.place("db") == 1)
     }

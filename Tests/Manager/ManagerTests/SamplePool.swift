@@ -41,11 +41,11 @@ struct SamplePool {
         needs.firmware = below(3) == 0 ? ["/srv/nvram/\(name)_VARS.fd"] : nil
         let text = definition(needs)
         var vm = VMEntry(name: name, memoryMiB: needs.memoryMiB ?? 0, definitionHash: ContentHash.of(text))
-        (vm.needs, vm.isWantedOn, vm.spec.priority) = (needs, true, .restart)
-        vm.wantedSince = RecordVersion(epoch: UInt64(below(40)), sequence: UInt64(below(3000)))
+        (vm.needs, vm.desired.isOn, vm.spec.priority) = (needs, true, .restart)
+        vm.desired.since = RecordVersion(epoch: UInt64(below(40)), sequence: UInt64(below(3000)))
         for path in needs.firmware ?? [] {
-            vm.firmwareSerials = [path: 1 + below(20)]
-            report.hypervisor?.inspection.firmware[path] = vm.firmwareSerials?[path]
+            vm.storage.firmwareSerials = [path: 1 + below(20)]
+            report.hypervisor?.inspection.firmware[path] = vm.storage.firmwareSerials?[path]
         }
         record.add(vm, definition: text)
         restart(name)
@@ -68,7 +68,7 @@ struct SamplePool {
             disks.files[path] = DiskHomes.File(inode: UInt64(below(9_000_000)), localDevice: nil)
         }
         record.update(name) {
-            ($0.startOrders, $0.home, $0.diskHomes) = ([order], Home(order), disks)
+            ($0.startOrders, $0.ownership.home, $0.storage.homes) = ([order], Home(order), disks)
         }
     }
 

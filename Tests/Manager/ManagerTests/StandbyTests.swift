@@ -57,7 +57,7 @@ struct StandbyTests {
         lab.pool.silent = [1]
         #expect(try verdict(lab).0 == .unverified)
         lab = healthy(hosts: 2)
-        lab.pool.record.update("db") { [next = lab.pool.record.version.next] in $0.wantedSince = next }
+        lab.pool.record.update("db") { [next = lab.pool.record.version.next] in $0.desired.since = next }
         #expect(try verdict(lab).0 == .unverified)
     }
 

@@ -86,7 +86,7 @@ struct SupervisionTests {
         #expect(steps(0, 100) == "--")
         (seen.guestAgentAnsweredAt, seen.isHypervisorDown) = (time(100), true)
         #expect(steps(200) == "-")
-        (seen.isHypervisorDown, seen.vm.heartbeatRestarts) = (false, [0, 0, 0])
+        (seen.isHypervisorDown, seen.vm.health.heartbeatRestarts) = (false, [0, 0, 0])
         #expect(steps(211) == "-")
         seen.wallSeconds = 3600
         #expect(steps(212) == "k")

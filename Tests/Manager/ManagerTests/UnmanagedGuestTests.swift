@@ -52,7 +52,7 @@ struct UnmanagedGuestTests {
         pool.run("db", on: 2, by: nil)
         pool.decide(&decider)
         #expect(pool.place("db") == 2)
-        #expect(pool.record.vm("db")?.isWantedOn == true)
+        #expect(pool.record.vm("db")?.desired.isOn == true)
     }
 
     @Test(
@@ -67,7 +67,7 @@ struct UnmanagedGuestTests {
         pool.end("db", outcome: outcome)
         pool.decide(&decider)
         #expect(pool.hosts("db") == [2])
-        #expect(pool.record.vm("db")?.isWantedOn == true)
+        #expect(pool.record.vm("db")?.desired.isOn == true)
     }
 
     @Test("the paused emulator of a VM that is off is shown, and only a new forced stop ends it")
@@ -84,7 +84,7 @@ struct UnmanagedGuestTests {
         let gentle = pool.ask(.stop(name: "db", isForced: false), with: &decider)
         #expect(gentle?.isAccepted == false)
         pool.ask(.stop(name: "db", isForced: true), with: &decider)
-        #expect(pool.record.vm("db")?.isWantedOn == false)
+        #expect(pool.record.vm("db")?.desired.isOn == false)
         let order = try #require(pool.startOrder("db"))
         var agent = agent(of: 1, pool)
         let actions = agent.actions(listed(by: order.orderID))
@@ -96,7 +96,7 @@ struct UnmanagedGuestTests {
         var (pool, decider) = running()
         pool.end("db", outcome: .saved)
         pool.decide(&decider)
-        #expect(pool.record.vm("db")?.isWantedOn == false)
+        #expect(pool.record.vm("db")?.desired.isOn == false)
         pool.run("db", on: 1, by: nil)
         var agent = agent(of: 1, pool)
         let before = agent.actions(listed(by: nil))
@@ -147,7 +147,7 @@ struct UnmanagedGuestTests {
         let answer = pool.ask(request, with: &decider)
         #expect(answer?.text == "added; it runs on lab3 already, and keeps running there")
         #expect(pool.place("web") == 2)
-        #expect(pool.record.vm("web")?.isWantedOn == true)
+        #expect(pool.record.vm("web")?.desired.isOn == true)
     }
 
     @Test("a VM that an operator stopped stays off, even if the record had lost its start order")
@@ -159,7 +159,7 @@ struct UnmanagedGuestTests {
         pool.run("db", on: 2, by: StartOrderID(epoch: 6, number: 9))
         pool.decide(&decider)
         #expect(pool.place("db") == 2)
-        #expect(pool.record.vm("db")?.isWantedOn == false)
+        #expect(pool.record.vm("db")?.desired.isOn == false)
     }
 
     @Test("a device that its definition names binds a VM to its host, running or off")

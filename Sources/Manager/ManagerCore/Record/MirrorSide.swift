@@ -74,6 +74,6 @@ extension PoolRecord {
 
 extension VMEntry {
     func isFilling(_ mirror: DiskMirror) -> Bool {
-        diskMove?.stage != .ended && diskMove?.copies.contains { $0.to == mirror.path } == true
+        storage.move?.stage != .ended && storage.move?.copies.contains { $0.to == mirror.path } == true
     }
 }

@@ -152,7 +152,7 @@ extension PoolRecord {
         case .begin(let startOrder):
             precondition(startOrders.count == 1, "a VM is moved from one host to one other")
             update(vm) { $0.startOrders.append(startOrder) }
-            update(vm) { $0.handovers?.beats[startOrder.host] = nil }
+            update(vm) { $0.ownership.handovers?.beats[startOrder.host] = nil }
             let from = startOrders.first.map { name($0.host) } ?? "?"
             let text = "is to move from \(from) to \(name(startOrder.host))"
             log(.moving, startOrder.host, startOrder.orderID, text)
@@ -166,9 +166,9 @@ extension PoolRecord {
             let isEvacuated = source.map(isInMaintenance) ?? false
             update(vm) { entry in
                 entry.startOrders.removeAll { $0.orderID == orderID }
-                if isEvacuated { entry.movedFrom = entry.movedFrom ?? source }
-                entry.moveTo = nil
-                entry.failedMoves = nil
+                if isEvacuated { entry.migration.movedFrom = entry.migration.movedFrom ?? source }
+                entry.migration.request = nil
+                entry.migration.failed = nil
             }
             for startOrder in startOrders where startOrder.arrival?.of == orderID {
                 alter(vm, startOrder.orderID) { $0.arrival?.stage = .freed }
@@ -194,7 +194,7 @@ extension PoolRecord {
                 "\(host(orderID).map(name) ?? "?") has cleaned up the migration: \(text)"
             )
         case .forgotten(let reason):
-            update(vm) { $0.moveTo = nil }
+            update(vm) { $0.migration.request = nil }
             log(.moveFailed, nil, nil, "is not moved: \(reason)")
         }
     }

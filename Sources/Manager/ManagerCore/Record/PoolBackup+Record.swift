@@ -8,12 +8,14 @@ extension PoolBackup {
         vms = record.vms.map { entry in
             let definition = record.definition(of: entry) ?? ""
             var request = Registration(name: entry.name, spec: entry.spec, definition: definition)
-            request.host = entry.agileObstacle == nil ? entry.home?.host ?? entry.homeHost : entry.boundHost
-            request.isStarted = entry.isWantedOn
+            request.host =
+                entry.agileObstacle == nil
+                ? entry.ownership.home?.host ?? entry.desired.homeHost : entry.boundHost
+            request.isStarted = entry.desired.isOn
             request.needs = entry.needs
-            request.firmwareSerials = entry.firmwareSerials
-            request.holds = entry.holds
-            request.diskTrail = entry.diskTrail
+            request.firmwareSerials = entry.storage.firmwareSerials
+            request.holds = entry.preconditions.holds
+            request.diskTrail = entry.storage.trail
             return request
         }
     }

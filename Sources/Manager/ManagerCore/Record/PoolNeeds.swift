@@ -15,7 +15,7 @@ struct PoolNeeds: Hashable {
         for vm in record.vms {
             guard let needs = vm.needs else { continue }
             // Hosts probe these paths again and again, so VMs that are off are left out.
-            if vm.isWantedOn {
+            if vm.desired.isOn {
                 storages.formUnion(needs.storages.filter { !vm.hookProvidesDisks || needs.disks?[$0] == nil })
             }
             networks.formUnion(needs.networks)

@@ -70,7 +70,7 @@ package struct PoolRecord: Codable, Hashable, Sendable {
 
     func firmwarePlan(of vm: VMEntry) -> FirmwarePlan {
         var plan = FirmwarePlan()
-        plan.serials = vm.firmwareSerials ?? [:]
+        plan.serials = vm.storage.firmwareSerials ?? [:]
         plan.directory = settings.guestStateDirectory
         return plan
     }

@@ -23,7 +23,7 @@ package struct StandbyReport: Codable, Hashable, Sendable {
         var isPending: Bool { [disks, network, start].contains(.unknown(.pending)) }
     }
 
-    /// The newest `VMEntry.desiredSince` among the VMs that the report is about; nil if it is about none.
+    /// The newest `VMEntry.DesiredState.since` among the VMs that the report is about; nil if it is about none.
     package var coversThrough: RecordVersion?
     /// By UUID.
     package var exceptions: [String: Results] = [:]
@@ -42,7 +42,7 @@ package struct StandbyReport: Codable, Hashable, Sendable {
             return listed.definitionHash == vm.definitionHash
                 ? listed : Results(vm.definitionHash, all: .unknown(.pending))
         }
-        let isCovered = coversThrough.map { $0 >= vm.wantedSince } == true
+        let isCovered = coversThrough.map { $0 >= vm.desired.since } == true
         return Results(vm.definitionHash, all: isCovered ? .passed : .unknown(.pending))
     }
 }

@@ -115,9 +115,9 @@ extension GuestSpec {
         )
         isProtected = vm.spec.priority != .unprotected
         hasChangedHost = order.cause != .requested && order.cause != .crashed
-        overrides = vm.overrides ?? StartOverrides()
+        overrides = vm.preconditions.overrides ?? StartOverrides()
         // The former clients have ended: all earlier orders are released, so their guests are proved gone.
-        if vm.startOrders.count == 1, !order.isRunning { formerClients.ended = vm.diskClients ?? [] }
+        if vm.startOrders.count == 1, !order.isRunning { formerClients.ended = vm.storage.clients ?? [] }
     }
 }
 

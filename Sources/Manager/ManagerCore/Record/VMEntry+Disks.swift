@@ -4,43 +4,46 @@ import ManagerAPI
 extension VMEntry {
     /// The VM's holds if it were booted with `needs`, which need not be the recorded ones.
     func holds(booting needs: GuestNeeds?) -> [Hold] {
-        var holds = holds
-        holds.replace(endedBy: .trailCompared, with: diskTrail?.holds(booting: needs) ?? [])
+        var holds = preconditions.holds
+        holds.replace(endedBy: .trailCompared, with: storage.trail?.holds(booting: needs) ?? [])
         return holds
     }
 
     /// Takes the needs of a new definition, from whatever source, and sets and ends the holds on its disks.
     mutating func takeNeeds(of new: NewDefinition) {
-        var trail = (diskTrail ?? DiskTrail(needs)).newest(new.diskTrail)
+        var trail = (storage.trail ?? DiskTrail(needs)).newest(new.diskTrail)
         if let written = new.needs?.writtenDisks, !written.isSubset(of: needs?.writtenDisks ?? []) {
             let event = Hold.Event.newDisk(written: written)
             // Take the new definition as the choice among the holds' candidate disks, unless the guest has
             // changed its disks since.
-            if trail.serial == diskTrail?.serial ?? 0 {
+            if trail.serial == storage.trail?.serial ?? 0 {
                 trail.accept(
-                    holds.filter { $0.ends(with: event) }.flatMap(\.candidates).filter(written.contains)
+                    preconditions.holds.filter { $0.ends(with: event) }.flatMap(\.candidates).filter(
+                        written.contains
+                    )
                 )
             }
-            holds.end(with: event)
+            preconditions.holds.end(with: event)
         }
         trail.retire((needs?.writtenDisks ?? []).subtracting((new.needs?.disks ?? [:]).keys))
         needs = new.needs ?? GuestNeeds(uuid: uuid)
-        diskTrail = trail == DiskTrail(needs) ? nil : trail
-        holds = holds(booting: needs)
+        storage.trail = trail == DiskTrail(needs) ? nil : trail
+        preconditions.holds = holds(booting: needs)
     }
 
-    var isMovingDisks: Bool { diskMove?.isOpen == true }
+    var isMovingDisks: Bool { storage.move?.isOpen == true }
 
-    var isPausedForDiskMove: Bool { diskMove.map { $0.resumesGuest && $0.stage != .ended } == true }
+    var isPausedForDiskMove: Bool { storage.move.map { $0.resumesGuest && $0.stage != .ended } == true }
 
     var diskMoveObstacle: MigrationObstacle? { isMovingDisks ? .disksMoving(vm: name) : nil }
 
     /// The copies of the VM's last move that its recorded definition has.
-    var movedDisks: [DiskMove.Copy] { diskMove?.copies.filter { needs?.disks?[$0.to] != nil } ?? [] }
+    var movedDisks: [DiskMove.Copy] { storage.move?.copies.filter { needs?.disks?[$0.to] != nil } ?? [] }
 
     /// Whether a hold is about the pool's own copy, to which only a paused guest is switched ([OWN-6]).
     func isOwnJob(_ hold: Hold) -> Bool {
-        guard case .blockJob(_, let target) = hold, let diskMove, diskMove.stage != .ended else {
+        guard case .blockJob(_, let target) = hold, let diskMove = storage.move, diskMove.stage != .ended
+        else {
             return false
         }
         return diskMove.copies.contains { $0.to == target }
@@ -48,15 +51,15 @@ extension VMEntry {
 
     /// Notes that the guest has run on the recorded disks at this time, or has passed the checks of a start.
     mutating func noteRunning(since wallSeconds: Int64) {
-        diskHistory = diskHistory ?? DiskHistory()
-        diskHistory?.runningSince = wallSeconds
+        storage.history = storage.history ?? DiskHistory()
+        storage.history?.runningSince = wallSeconds
     }
 
     /// Ends the holds that the operator overrules with a start.
     mutating func endHolds(by overrides: StartOverrides) {
-        if overrides.trustsRecord { holds.end(with: .confirmed) }
-        diskTrail?.accept(overrides.oldDisks ?? [])
-        holds = holds(booting: needs)
+        if overrides.trustsRecord { preconditions.holds.end(with: .confirmed) }
+        storage.trail?.accept(overrides.oldDisks ?? [])
+        preconditions.holds = holds(booting: needs)
     }
 }
 
@@ -66,9 +69,9 @@ extension NewDefinition {
     /// `former` is the host's last report, with the changes of disks that no master has taken yet.
     init?(_ live: LiveDefinition, of vm: VMEntry, recorded: String, former: NewDefinition? = nil) {
         // Prefer `live.needs` for the same text: another version may have named the disks differently.
-        let known = vm.diskTrail ?? DiskTrail(live.text == recorded ? live.needs : vm.needs)
+        let known = vm.storage.trail ?? DiskTrail(live.text == recorded ? live.needs : vm.needs)
         // The last report is out of date if the record has another definition, and no trail.
-        let isPending = former?.basedOn == vm.definitionHash || vm.diskTrail != nil
+        let isPending = former?.basedOn == vm.definitionHash || vm.storage.trail != nil
         var trail = known.newest(isPending ? former?.diskTrail : nil)
         // Ignore the hypervisor's list of open disks if the emulator's files have already proved it wrong.
         let last = former?.basedOn == vm.definitionHash ? former?.needs : vm.needs
@@ -86,6 +89,7 @@ extension NewDefinition {
 
     /// Whether the definition has anything that `record` lacks.
     func isNew(for vm: VMEntry, in record: PoolRecord) -> Bool {
-        record.definitions[vm.definitionHash] != text || diskTrail?.serial ?? 0 > vm.diskTrail?.serial ?? 0
+        record.definitions[vm.definitionHash] != text
+            || diskTrail?.serial ?? 0 > vm.storage.trail?.serial ?? 0
     }
 }

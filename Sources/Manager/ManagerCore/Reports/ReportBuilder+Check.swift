@@ -13,7 +13,7 @@ extension ReportBuilder {
         transaction.followFirmware()
         let vms = transaction.record.vms.filter { name == nil || $0.name == name }
         let hosts = liveset.members.keys.sorted()
-        let since = vms.compactMap(\.checkedFrom).max() ?? .zero
+        let since = vms.compactMap(\.preconditions.checkedFrom).max() ?? .zero
         report.checkedCount = vms.count
         let pending = view.claimed == nil ? 0 : record.takenChanges?.values.max() ?? 0
         for vm in name == nil ? outside ?? [] : [] {
@@ -42,7 +42,7 @@ extension ReportBuilder {
                 report.stateFolder = vm.needs?.suggestedStateFolder
             }
             addHosts(hosts, for: vm, transaction, to: &report)
-            if let doubt = vm.holds.reason { add(.vmInDoubt, ["reason": doubt]) }
+            if let doubt = vm.preconditions.holds.reason { add(.vmInDoubt, ["reason": doubt]) }
             if let text = transaction.comingBinding(of: vm) { add(.vmObstacle, ["reason": text]) }
             if let rival = users.rival(of: vm) { add(.vmObstacle, ["reason": rival.description]) }
             if let reason = transaction.migrationBlocker(of: vm) ?? transaction.migrationRefusal(of: vm) {
@@ -83,7 +83,8 @@ extension ReportBuilder {
         to report: inout PoolCheckReport
     ) {
         let isUnreported =
-            vm.needs?.firmware?.isEmpty == false && vm.firmwareSerials == nil && !vm.startOrders.isEmpty
+            vm.needs?.firmware?.isEmpty == false && vm.storage.firmwareSerials == nil
+            && !vm.startOrders.isEmpty
         if transaction.record.settings.guestStateDirectory != nil,
             isUnreported || hosts.contains(where: { transaction.fitness.firmwareObstacle(vm, on: $0) != nil })
         {
@@ -103,7 +104,7 @@ extension ReportBuilder {
         {
             report.unstartable.append(vm.name)
         }
-        if let home = vm.home?.host,
+        if let home = vm.ownership.home?.host,
             transaction.fitness.tie(of: vm) != nil || transaction.risk(of: vm, on: home) != nil
         {
             report.bound = (report.bound ?? []) + [vm.name]
@@ -149,7 +150,8 @@ extension RecordTransaction {
     /// Says that rules or bindings leave the VM no other host.
     fileprivate func confinement(of vm: VMEntry) -> String? {
         let own = vm.boundHost ?? -1
-        guard vm.holds.isEmpty, vm.spec.priority != .unprotected || own < 0, let risk = risk(of: vm, on: own)
+        guard vm.preconditions.holds.isEmpty, vm.spec.priority != .unprotected || own < 0,
+            let risk = risk(of: vm, on: own)
         else { return nil }
         return (own < 0 ? "it cannot start: " : "it stays down while \(name(own)) is down: ") + risk
     }
@@ -164,7 +166,7 @@ extension RecordTransaction {
     ///
     /// Afterwards the hosts' reports show who has the state.
     fileprivate func comingBinding(of vm: VMEntry) -> String? {
-        guard record.settings.guestStateDirectory == nil, vm.firmwareSerials == nil,
+        guard record.settings.guestStateDirectory == nil, vm.storage.firmwareSerials == nil,
             input.liveset.rows.count > 1,
             let path = vm.needs?.firmware?.first(where: { $0.hasPrefix("/var/lib/libvirt/") })
         else { return nil }
@@ -174,7 +176,7 @@ extension RecordTransaction {
 
     /// Why the loss of `host` would keep the VM down, whatever memory is free; nil if it would not.
     func risk(of vm: VMEntry, on host: Int) -> String? {
-        if let doubt = vm.holds.reason { return doubt }
+        if let doubt = vm.preconditions.holds.reason { return doubt }
         let others = input.liveset.members.keys.sorted().filter { $0 != host }
         guard !others.isEmpty, others.allSatisfy({ obstacle(to: vm, on: $0) != nil }) else { return nil }
         return others.prefix(3).compactMap { row in obstacle(to: vm, on: row).map { "\(name(row)) \($0)" } }

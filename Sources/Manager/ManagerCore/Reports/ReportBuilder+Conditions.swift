@@ -26,7 +26,7 @@ extension ReportBuilder {
             found.append(Condition(.noVMProtected))
         }
         for row in muteHosts.sorted() {
-            let names = record.vms(on: row).filter(\.isWantedOn).map(\.name)
+            let names = record.vms(on: row).filter(\.desired.isOn).map(\.name)
             if !names.isEmpty {
                 found.append(Condition(.vmsUnknown, .host(name(row)), ["vms": PlainWords.list(names)]))
             }
@@ -94,7 +94,9 @@ extension ReportBuilder {
     }
 
     private func departure(of vm: VMEntry) -> Condition {
-        guard !vm.mayRunTwice else { return vm.condition(.vmMayRunTwice, ["reason": vm.holds.reason ?? ""]) }
+        guard !vm.mayRunTwice else {
+            return vm.condition(.vmMayRunTwice, ["reason": vm.preconditions.holds.reason ?? ""])
+        }
         let protection = vm.spec.priority == .restart ? "is protected and " : ""
         return vm.condition(.vmMissing, ["state": "\(protection)\(vm.held(name))"])
     }
@@ -110,12 +112,12 @@ extension ReportBuilder {
         if hosts.count > 1 {
             found.append(vm.condition(.vmTwice, ["hosts": hosts.map(name).joined(separator: " and on ")]))
         }
-        if vm.isWantedOn, vm.spec.priority != .unprotected, let outage = outage(of: vm, transaction) {
+        if vm.desired.isOn, vm.spec.priority != .unprotected, let outage = outage(of: vm, transaction) {
             found.append(outage)
         }
-        if !vm.isWantedOn, !vm.holds.isEmpty {
+        if !vm.desired.isOn, !vm.preconditions.holds.isEmpty {
             found.append(
-                vm.condition(.vmInDoubt, ["reason": vm.holds.reason ?? ""])
+                vm.condition(.vmInDoubt, ["reason": vm.preconditions.holds.reason ?? ""])
             )
         }
         for row in liveset.rows where vm.spec.priority != .unprotected {
@@ -128,7 +130,7 @@ extension ReportBuilder {
         let mirror = mirrorCondition(of: vm, transaction.record)
         if let mirror { found.append(mirror) }
         guard vm.spec.priority == .restart else { return found }
-        if vm.isSuspect, let hosts = vm.suspicion?.hosts {
+        if vm.isSuspect, let hosts = vm.health.suspicion?.hosts {
             found.append(vm.condition(.vmSuspect, ["hosts": hosts.joined(separator: " and ")]))
         }
         found += transaction.fitness.diskServers(of: vm).map {
@@ -148,7 +150,8 @@ extension ReportBuilder {
         if view.core?.orders.mutation.outageNotShown == true { return nil }
         var message: String { transaction.message(about: vm) }
         if case .earlierGroup = vm.wait { return vm.condition(.vmInLine, ["state": message]) }
-        if vm.needsStart, vm.holds.isEmpty, vm.release?.cause == .moved, let host = vm.release?.host,
+        if vm.needsStart, vm.preconditions.holds.isEmpty, vm.release?.cause == .moved,
+            let host = vm.release?.host,
             transaction.isShuttingDown(host)
         {
             return vm.condition(.vmStoppedForWork, ["place": name(host), "state": message])
@@ -159,7 +162,7 @@ extension ReportBuilder {
                 return vm.condition(vm.isPausedForDiskMove ? .vmDown : .vmHalted, ["state": error])
             }
             if !vm.startOrders.contains(where: \.isRunning) {
-                guard vm.holds.isEmpty else {
+                guard vm.preconditions.holds.isEmpty else {
                     return vm.condition(.vmHalted, ["state": vm.held(name).description])
                 }
                 return vm.condition(.vmDown, ["state": message])

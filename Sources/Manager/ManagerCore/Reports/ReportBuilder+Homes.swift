@@ -55,7 +55,7 @@ extension ReportBuilder {
             armed.reports[row]?.hypervisor?.homes?.mode = nil
         }
         for vm in record.vms {
-            guard let home = vm.home?.host else { continue }
+            guard let home = vm.ownership.home?.host else { continue }
             let host = ([home] + rows).first {
                 reports[$0].map { $0.guest(of: vm) != nil && !vm.outdates($0) } == true
             }
@@ -79,8 +79,8 @@ extension ReportBuilder {
             }
             record.update(vm.name) { entry in
                 entry.startOrders = order.map { [$0] } ?? []
-                entry.search = nil
-                entry.isWantedOn = host != nil || vm.isWantedOn
+                entry.preconditions.search = nil
+                entry.desired.isOn = host != nil || vm.desired.isOn
                 entry.wait = nil
             }
         }

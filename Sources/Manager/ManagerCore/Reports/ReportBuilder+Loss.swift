@@ -19,7 +19,7 @@ extension ReportBuilder {
         input.wallSeconds = reports.values.compactMap(\.beatWallSeconds).max() ?? 0
         report.hosts = rows.map(name)
         report.losses = servedLosses(on: rows, present)
-        for loss in report.losses { input.record.update(loss.vm) { $0.isWantedOn = false } }
+        for loss in report.losses { input.record.update(loss.vm) { $0.desired.isOn = false } }
         for row in rows {
             input.liveset.members[row] = nil
             input.liveset.liveset.remove(row)
@@ -42,7 +42,7 @@ extension ReportBuilder {
         let general = rows.first { $0 == fitness.statefileServer }.map {
             "\(name($0)) serves the statefile, so nothing restarts, and the other hosts are reset"
         }
-        return transaction.record.vms.filter(\.isWantedOn).compactMap { vm in
+        return transaction.record.vms.filter(\.desired.isOn).compactMap { vm in
             let reason =
                 general
                 ?? fitness.diskServers(of: vm).first(where: rows.contains).map {
@@ -60,7 +60,7 @@ extension ReportBuilder {
         var (input, restarts) = (input, [HostLossReport.Restart]())
         let record = input.record
         let lost = record.vms.filter {
-            $0.isWantedOn && $0.startOrders.first.map { rows.contains($0.host) } == true
+            $0.desired.isOn && $0.startOrders.first.map { rows.contains($0.host) } == true
         }
         var open = Set(lost.map(\.name))
         var (decider, seconds, wave) = (RestartDecider(), 0, 0)

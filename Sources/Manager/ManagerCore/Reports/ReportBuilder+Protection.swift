@@ -17,7 +17,7 @@ struct ProtectionJudge {
     /// Nil unless the VM runs.
     func verdict(on vm: VMEntry) -> ProtectionVerdict? {
         guard let order = vm.startOrders.first, order.isRunning else { return nil }
-        guard vm.holds.isEmpty, users.rival(of: vm) == nil else {
+        guard vm.preconditions.holds.isEmpty, users.rival(of: vm) == nil else {
             return ProtectionVerdict(protection: .atRisk)
         }
         return transaction.protection(of: vm, on: order.host, freeMiB: freeMiB)
@@ -35,7 +35,7 @@ struct ProtectionJudge {
             }
         }
         let reason =
-            users.rival(of: vm)?.description ?? vm.holds.reason
+            users.rival(of: vm)?.description ?? vm.preconditions.holds.reason
             ?? (reasons.isEmpty ? "the pool has no other host" : reasons.prefix(3).joined(separator: "; "))
         let code: Condition.Code = verdict.protection == .atRisk ? .vmAtRisk : .vmUnverified
         return vm.condition(code, ["place": name(own), "reason": reason])
@@ -49,7 +49,7 @@ struct ProtectionJudge {
             let own = vm.startOrders.first?.host
         else { return nil }
         guard !verdict.results.isEmpty else {
-            return vm.holds.isEmpty && users.rival(of: vm) == nil ? nil : finding
+            return vm.preconditions.holds.isEmpty && users.rival(of: vm) == nil ? nil : finding
         }
         let input = transaction.input
         guard verdict.protection == .atRisk else {

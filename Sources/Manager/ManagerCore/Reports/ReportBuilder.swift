@@ -37,13 +37,13 @@ package struct ReportBuilder {
         report.haRestartPriority = entry.spec.priority
         report.order = entry.spec.order
         report.startDelaySeconds = entry.spec.startDelaySeconds
-        report.failures = entry.failures
-        report.isWantedOn = entry.isWantedOn
+        report.failures = entry.health.failures
+        report.isWantedOn = entry.desired.isOn
         report.uuid = entry.uuid
         report.policy = entry.spec.policy
-        report.doubt = entry.holds.reason
-        report.home = entry.home.map { name($0.host) }
-        if let own = entry.home.flatMap({ reports[$0.host] }), let record,
+        report.doubt = entry.preconditions.holds.reason
+        report.home = entry.ownership.home.map { name($0.host) }
+        if let own = entry.ownership.home.flatMap({ reports[$0.host] }), let record,
             entry.awaitsHome(own, record.version)
         {
             report.awaitsHome = true
@@ -54,8 +54,8 @@ package struct ReportBuilder {
         report.orderID = entry.startOrders.first.map { "\($0.orderID)" }
         let status = addState(of: entry, to: &report, transaction)
         var remarks = transaction.remarks(on: entry, status)
-        if let media = entry.missingMedia { remarks.append(.mediumMissing(media: media)) }
-        if let move = entry.diskMove, move.isOpen, move.step(reports)?.stage != .finishing {
+        if let media = entry.storage.missingMedia { remarks.append(.mediumMissing(media: media)) }
+        if let move = entry.storage.move, move.isOpen, move.step(reports)?.stage != .finishing {
             report.diskMovePercent = move.percent(reports)
             remarks.append(.disksMoving(target: "\(move.request.target)", progress: move.words(reports)))
         }
@@ -69,8 +69,9 @@ package struct ReportBuilder {
     {
         let status = transaction.status(of: entry)
         guard let startOrder = entry.startOrders.first else {
-            report.state = !view.hasReadAreas ? .unknown : entry.isWantedOn ? .waiting : .off
-            return assumesArming && entry.isWantedOn && entry.holds.isEmpty ? .awaitsHighAvailability : status
+            report.state = !view.hasReadAreas ? .unknown : entry.desired.isOn ? .waiting : .off
+            return assumesArming && entry.desired.isOn && entry.preconditions.holds.isEmpty
+                ? .awaitsHighAvailability : status
         }
         let host = name(startOrder.host)
         // Without a view, a host that is not in the liveset is not known to be dead.
@@ -85,14 +86,14 @@ package struct ReportBuilder {
             report.state = .unknown
             return .hostSilent(host: host, last: status)
         case .running(let guest):
-            report.state = entry.isWantedOn ? VMReport.State(guest.state) : .stopping
+            report.state = entry.desired.isOn ? VMReport.State(guest.state) : .stopping
             report.detail = guest.detail
             report.awaitsReadiness = guest.awaitsReadiness
         case .pending: report.state = .starting
         case .unknown(let cause):
             report.state = .unknown
             return cause
-        case .hostDead, .done, .lapsed, .withdrawn: report.state = entry.isWantedOn ? .waiting : .off
+        case .hostDead, .done, .lapsed, .withdrawn: report.state = entry.desired.isOn ? .waiting : .off
         }
         return status
     }
@@ -202,7 +203,7 @@ package struct ReportBuilder {
 
     private func sentences(_ entry: VMEntry, _ time: (Int64) -> String) -> [String] {
         var sentences: [String] = []
-        if let home = entry.home {
+        if let home = entry.ownership.home {
             sentences.append("its home is \(name(home.host)): libvirt has its definition there")
         }
         if let startOrder = entry.startOrders.first {
@@ -225,7 +226,9 @@ package struct ReportBuilder {
                 "it is in the \(rule.isRequired ? "required" : "preferred") rule '\(rule.name)' (\(rule.kind.rawValue))"
             )
         }
-        if entry.failures > 0 { sentences.append("\(entry.failures) failed starts or early exits in a row") }
+        if entry.health.failures > 0 {
+            sentences.append("\(entry.health.failures) failed starts or early exits in a row")
+        }
         switch entry.spec.priority {
         case .restart: break
         case .bestEffort: sentences.append("it is restarted if protected VMs leave room (best-effort)")

@@ -129,7 +129,7 @@ extension World {
     private func moveDisks(on row: Int, toMirror: Bool) {
         let partner = poolHosts.map(\.row).first { $0 > row } ?? 0
         let layout = DiskMirror.Layout(partner: hostNames[partner], volumeGroup: "vg", network: nil)
-        for vm in newestRecord?.vms ?? [] where vm.home?.host == row {
+        for vm in newestRecord?.vms ?? [] where vm.ownership.home?.host == row {
             requests.requestCount += 1
             requests.requests.append(
                 MoveDisksRequest(

@@ -170,12 +170,12 @@ final class SimulatedOperator: OperatorPort {
             vm.spec.priority = .restart
             kinds.append(vm)
         }
-        for vm in record.vms where !vm.isWantedOn && world.requests.stopped.contains(vm.name) {
+        for vm in record.vms where !vm.desired.isOn && world.requests.stopped.contains(vm.name) {
             world.replaceDisk(of: vm, besides: host)
             kinds.append(StartRequest(name: vm.name))
         }
         // No simulated VM crashes its host, so the operator finds nothing in the logs.
-        for vm in record.vms where vm.holds.contains(where: { $0.ends(with: .started) }) {
+        for vm in record.vms where vm.preconditions.holds.contains(where: { $0.ends(with: .started) }) {
             kinds.append(StartRequest(name: vm.name))
         }
         for vm in record.vms where world.attend(to: vm, in: record) {

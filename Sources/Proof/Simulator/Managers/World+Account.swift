@@ -64,7 +64,7 @@ extension World {
                 account.outages[last].ended = min(account.outages[last].ended, seconds)
             }
             guard place == nil, let former, let cause = former.gate?.isClosed == true ? .isolated : cause,
-                let vm = newestRecord?.vm(name), vm.isWantedOn,
+                let vm = newestRecord?.vm(name), vm.desired.isOn,
                 vm.startOrders.contains(where: { $0.isRunning && $0.host == former.index.row })
             else { continue }
             account.outages.append(
@@ -87,7 +87,7 @@ extension World {
             $0.kind == .stopped && seconds - Double($0.wallSeconds) < 2
         }.map(\.vm)
         account.outages.removeAll {
-            $0.ended == .infinity && (record.vm($0.vm)?.isWantedOn != true || stops.contains($0.vm))
+            $0.ended == .infinity && (record.vm($0.vm)?.desired.isOn != true || stops.contains($0.vm))
         }
     }
 
@@ -172,7 +172,7 @@ extension World {
                     && isCalm(on: $0)
             }),
             let view = victim.manager?.loop.publishedView, view.record?.version == newestRecord?.version,
-            view.record?.vms.allSatisfy({ $0.moveTo == nil }) == true,
+            view.record?.vms.allSatisfy({ $0.migration.request == nil }) == true,
             var report = ReportBuilder(view).loss(of: [victim.index.row]),
             let status = try? SimulatedDaemonSocket(of: victim, in: self).status()
         else { return }

@@ -95,7 +95,7 @@ extension World {
         let name = vm.name
         guard exchange(&truth[name].wantsNewDisk, with: false), requests.isAtWork, !isOverriding,
             runsNowhere(name),
-            vm.startOrders.isEmpty, newestRecord?.vm(name) == vm, let row = vm.home?.host,
+            vm.startOrders.isEmpty, newestRecord?.vm(name) == vm, let row = vm.ownership.home?.host,
             let home = hosts[row].hypervisor, isInPool(name, on: hosts[row]), !home.isDown,
             !home.host.localCopy.isFull,
             var definition = home.host.libvirt.definitions[name], isCurrent(definition)
@@ -158,18 +158,22 @@ extension World {
     func attend(to vm: VMEntry, in record: PoolRecord) -> Bool {
         let known = truth[vm.name]
         let isOrphan =
-            vm.unreportedOrder.map { pool != nil && pool?.newest.host(inRow: $0.host) == nil } == true
+            vm.preconditions.unreportedOrder.map { pool != nil && pool?.newest.host(inRow: $0.host) == nil }
+            == true
         guard !requests.isAtWork,
-            known.isTouched || isOrphan || vm.holds.contains(.definitionUnknown(cause: .stateLost))
+            known.isTouched || isOrphan
+                || vm.preconditions.holds.contains(.definitionUnknown(cause: .stateLost))
         else { return false }
         // The operator shuts the VM down outside the pool.
         truth[vm.name].outside = nil
         if vm.hasLeft, vm.startOrders.first?.isRunning == true { return true }
-        guard !vm.holds.isEmpty, vm.startOrders.isEmpty, runsNowhere(vm.name) else { return false }
+        guard !vm.preconditions.holds.isEmpty, vm.startOrders.isEmpty, runsNowhere(vm.name) else {
+            return false
+        }
         var definition = SimulatedDefinition(record.definition(of: vm) ?? vm.name)
         guard !isCurrent(definition), known.isTouched else { return true }
         (definition.disk, definition.version) = (known.disk, known.newestVersion)
-        if let home = vm.home { hosts[home.host].hypervisor?.store(definition, as: vm.name) }
+        if let home = vm.ownership.home { hosts[home.host].hypervisor?.store(definition, as: vm.name) }
         return false
     }
 }

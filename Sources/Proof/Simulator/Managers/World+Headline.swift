@@ -77,11 +77,11 @@ extension World {
         let (record, machines) = (newestRecord, hosts + clones)
         for (index, name) in vmNames.enumerated() {
             let copies = machines.count { $0.guests & (1 << UInt64(index)) != 0 }
-            let isDown = copies != 1 && !truth[name].isReleased && record?.vm(name)?.isWantedOn == true
+            let isDown = copies != 1 && !truth[name].isReleased && record?.vm(name)?.desired.isOn == true
             outages.down[index] = isDown ? outages.down[index] ?? time : nil
         }
         let able = machines.count { $0.manager?.isStopped == false && $0.hypervisor?.isDown == false }
-        let isCornered = able < 2 && record?.vms.contains(where: \.isWantedOn) == true
+        let isCornered = able < 2 && record?.vms.contains(where: \.desired.isOn) == true
         outages.cornered = isCornered ? outages.cornered ?? time : nil
     }
 }

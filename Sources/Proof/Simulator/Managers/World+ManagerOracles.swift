@@ -136,11 +136,11 @@ extension World {
         let record = newestRecord
         for (index, name) in vmNames.enumerated() {
             guard let vm = record?.vm(name) else { return "\(name) is not in the pool record" }
-            if vm.needsStart, vm.failures > 1, vm.wait?.isBackOff == true { continue }
+            if vm.needsStart, vm.health.failures > 1, vm.wait?.isBackOff == true { continue }
             guard let host = (hosts + clones).first(where: { $0.guests & (1 << UInt64(index)) != 0 }) else {
                 return "\(name) runs nowhere; the record says: \(vm.summary)"
             }
-            if vm.diskMove?.isOpen == true
+            if vm.storage.move?.isOpen == true
                 || host.hypervisor?.guests().contains(where: { $0.state == .paused }) == true
             {
                 return "\(name) or another VM of its host is stuck in a move of its disks"

@@ -129,7 +129,7 @@ extension World {
                 requests.promise = promise
 
                 for vm in record.vms
-                where vm.needsStart && !promise.bound.contains(vm.name) && vm.holds.isEmpty {
+                where vm.needsStart && !promise.bound.contains(vm.name) && vm.preconditions.holds.isEmpty {
                     guard let reason = vm.wait, case .noHost = reason, !hasLostCopy(vm, since: promise.madeAt)
                     else { continue }
                     broken(
@@ -144,7 +144,7 @@ extension World {
             record.maintenance == nil, areChecksCurrent,
             unfit.allSatisfy({ host in !liveset.members.keys.contains { liveset.name($0) == host.name } }),
             record.vms.allSatisfy({
-                $0.moveTo == nil
+                $0.migration.request == nil
                     && $0.startOrders.map { $0.isRunning && liveset.members[$0.host] == $0.number } == [true]
             }),
             let answer = PoolOutlook(reports.presentPool().pool, failuresToTolerate: wanted)?.answer

@@ -49,7 +49,7 @@ extension World {
         for (name, protection) in protections(on: host.index.row) where protection == .protected {
             guard let vm = record.vm(name), let own = vm.startOrders.first?.host,
                 // A VM that was started on the copy, or has no counter yet, has nothing to compare with.
-                hosts[own].standby.copy == nil, vm.diskHomes?.host == own
+                hosts[own].standby.copy == nil, vm.storage.homes?.host == own
             else { continue }
             let isSound = hosts.contains { other in
                 // A manager that restarts gets `startLimit` for its first results.
@@ -78,7 +78,9 @@ extension World {
             hosts.contains(where: { $0.standby.hungSince != nil }),
             let loss = forecast.losses.first(where: { loss in
                 loss.isProtected
-                    && newestRecord?.vm(loss.vm).map { $0.holds.isEmpty && $0.suspicion == nil } == true
+                    && newestRecord?.vm(loss.vm).map {
+                        $0.preconditions.holds.isEmpty && $0.health.suspicion == nil
+                    } == true
             })
         {
             broken("STANDBY", "\(loss.vm) would stay down, although checks are only unknown: \(loss.reason)")

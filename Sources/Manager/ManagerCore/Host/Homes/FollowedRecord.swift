@@ -31,7 +31,7 @@ struct FollowedRecord {
                 == true
         }
         if pending.isEmpty, !hasDefinitions,
-            !base.vms.contains(where: { $0.holds.contains { $0.hostOfCopy != nil } })
+            !base.vms.contains(where: { $0.preconditions.holds.contains { $0.hostOfCopy != nil } })
         {
             claimed = base
             record = base
@@ -49,7 +49,7 @@ struct FollowedRecord {
             record = transaction.record
         }
         vms = Dictionary(record.vms.map { ($0.uuid, $0) }) { first, _ in first }
-        ownVMs = Set(vms.filter { $0.value.home?.host == own }.keys)
+        ownVMs = Set(vms.filter { $0.value.ownership.home?.host == own }.keys)
         let keys = DiskKeys(reports: reports)
         let all = record.vms.flatMap { vm in
             (vm.needs?.disks ?? [:]).sorted { $0.key < $1.key }.map {

@@ -29,7 +29,7 @@ struct HomeDecider {
 
         /// Whether another host is the VM's home, and reports that its definition is gone.
         func homeLacksDefinition(of uuid: String) -> Bool {
-            vms[uuid]?.home.flatMap { reports[$0.host] }?.homes?.missing.contains(uuid) == true
+            vms[uuid]?.ownership.home.flatMap { reports[$0.host] }?.homes?.missing.contains(uuid) == true
         }
     }
 
@@ -68,7 +68,7 @@ struct HomeDecider {
 
     /// The token of this host's stay as the VM's home, or of the stay that begins with `guest`.
     static func token(of vm: VMEntry, on own: Int, guest: RunningGuest?) -> String? {
-        if let home = vm.home, home.host == own { return home.token }
+        if let home = vm.ownership.home, home.host == own { return home.token }
         guard !vm.hasMovedOn(from: own) else { return nil }
         return vm.startOrders.first { $0.host == own && $0.orderID == guest?.orderID }.map { Home($0).token }
     }
@@ -95,7 +95,7 @@ struct HomeDecider {
             let due = store.claims[uuid]?.isArriving == true ? [] : tend(vm, guests[uuid], seen)
             chores += due
             if due.isEmpty, seen.domains[uuid]?.autostarts == true {
-                let isNoted = vm.autostarts == true
+                let isNoted = vm.ownership.autostarts == true
                 chores.append(
                     isNoted ? .setAutostart(uuid: uuid, false) : .change(uuid: uuid, .autostart, by: "")
                 )
@@ -119,7 +119,7 @@ struct HomeDecider {
         }
         // If the store is lost, trust the definition of a VM that ran here: a start removes any old copy.
         let ranHere =
-            hasLostStore && store.tokens[uuid] == nil && vm.home?.host == seen.own
+            hasLostStore && store.tokens[uuid] == nil && vm.ownership.home?.host == seen.own
             && vm.startOrders.contains { $0.host == seen.own && $0.isRunning }
             && !hasLooked
         let isKept =
@@ -131,7 +131,7 @@ struct HomeDecider {
         let isSteady =
             guest.map { !isLeaving && ($0.state == .running || $0.state == .paused) } ?? !isElsewhere
         if store.tokens[uuid] == token, domain?.isDefined == true {
-            if seen.isOff, guest?.state == .running, guest?.orderID == nil, !vm.isWantedOn {
+            if seen.isOff, guest?.state == .running, guest?.orderID == nil, !vm.desired.isOn {
                 return [.change(uuid: uuid, .power(isOn: true), by: "")]
             }
             return store.lacksHistory.contains(uuid) && isSteady ? [.restoreHistory(uuid: uuid)] : []
@@ -154,7 +154,7 @@ struct HomeDecider {
         else { return [] }
         // Wait for the other hosts' lists: somebody may be moving the definition to one of them.
         let unlisted = seen.unlistedHosts(since + HomeDecider.grace)
-        guard undefined.contains(vm.uuid), seen.isOff || !vm.isWantedOn else {
+        guard undefined.contains(vm.uuid), seen.isOff || !vm.desired.isOn else {
             return seen.liveset.isDisjoint(with: unlisted) ? nil : []
         }
         let isDeleted = unlisted.isEmpty && seen.reports.values.allSatisfy { $0.copy(of: vm) == nil }
@@ -170,7 +170,8 @@ struct HomeDecider {
         // A copy from before the VM joined the pool is no edit: the operator has chosen among those copies.
         if store.known?.contains(vm.uuid) == true {
             // After an import the master has yet to choose, and may take this copy.
-            store.tokens[vm.uuid] = store.tokens[vm.uuid] ?? (vm.home == nil ? Home.found : HomeStore.spoiled)
+            store.tokens[vm.uuid] =
+                store.tokens[vm.uuid] ?? (vm.ownership.home == nil ? Home.found : HomeStore.spoiled)
             store.recorded[vm.uuid] = domain.digest
         }
         guard !domain.isRunning, !mutation.staleCopyKept else { return [] }
@@ -188,13 +189,13 @@ struct HomeDecider {
             return isInDoubt ? [] : [.undefine(uuid: vm.uuid)]
         }
         // Keep the copy until the VM has a home, because the master may choose it.
-        guard let home = vm.home?.host else { return [] }
+        guard let home = vm.ownership.home?.host else { return [] }
         if copy == .recorded {
             store.recorded[vm.uuid] = domain.digest
             if store.tokens[vm.uuid] != nil { copy = .leftBehind }
         }
         // A forced start asks for the recorded definition; the home's copy may have left with the guest.
-        let isForced = vm.isWantedOn && vm.overrides?.trustsRecord == true
+        let isForced = vm.desired.isOn && vm.preconditions.overrides?.trustsRecord == true
         var isLast = !isForced && seen.homeLacksDefinition(of: vm.uuid)
         if isLast {
             // The definition may have gone to a third host. A report that is read only now can be from

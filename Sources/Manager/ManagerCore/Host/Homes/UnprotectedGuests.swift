@@ -49,8 +49,8 @@ struct UnprotectedGuests {
         killed = killed.subtracting(elsewhere).filter { uuid in
             guard let vm = vms[uuid] else { return !start(uuid) }
             // Wait until the master has ended the VM's former run.
-            guard vm.startOrders.isEmpty, !vm.isWantedOn else { return true }
-            return vm.home?.host == own && vm.release?.cause == .hostLost && !start(uuid)
+            guard vm.startOrders.isEmpty, !vm.desired.isOn else { return true }
+            return vm.ownership.home?.host == own && vm.release?.cause == .hostLost && !start(uuid)
         }
     }
 }

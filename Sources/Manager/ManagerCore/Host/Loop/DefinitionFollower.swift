@@ -85,7 +85,7 @@ final class DefinitionFollower: LoopPart {
             var live = homes.presentDefinition(of: vm, recorded: recorded, former: former?.definition)
         else { return former }
         watchedOrders.insert(order.orderID)
-        let known = vm.holds.filter { $0.ends(with: .runReported) }
+        let known = vm.preconditions.holds.filter { $0.ends(with: .runReported) }
         // Keep a stopped VM's holds: its stored definition does not show the outcome of a block job.
         if driver.domains?[vm.uuid]?.isRunning != true {
             live.holds = former?.holds ?? known
@@ -109,7 +109,7 @@ final class DefinitionFollower: LoopPart {
         driver.track(
             record.vms.compactMap { vm in
                 guard var tracked = TrackedVM(vm, in: record, on: settings.host) else { return nil }
-                tracked.isHome = vm.diskHomes?.host == host
+                tracked.isHome = vm.storage.homes?.host == host
                 if let order = vm.startOrders.first, order.host == host, order.isRunning {
                     tracked.ownRun = DiskHomes(host: host, order: order.orderID.number)
                 }
@@ -189,9 +189,10 @@ final class DefinitionFollower: LoopPart {
         hypervisor.edits = copy.edits
         inheritedStandIns = copy.drifts.filter { $0.ownersBeat != nil }
         watchedOrders = Set(
-            copy.record.vms.flatMap { $0.startOrders + [$0.unreportedOrder].compactMap(\.self) }.map(
-                \.orderID
-            )
+            copy.record.vms.flatMap { $0.startOrders + [$0.preconditions.unreportedOrder].compactMap(\.self) }
+                .map(
+                    \.orderID
+                )
         )
     }
 

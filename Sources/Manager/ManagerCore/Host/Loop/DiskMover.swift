@@ -23,11 +23,11 @@ final class DiskMover: LoopPart {
             let liveset = view.liveset
         else { return }
         let recorded = digest.diskMoves.compactMap { vm in
-            vm.diskMove.flatMap { next($0, of: vm, own, liveset) }
+            vm.storage.move.flatMap { next($0, of: vm, own, liveset) }
         }
         // Finish the moves of VMs that have left the pool, so that no job or paused guest remains.
         let orphans = moves.filter { move in
-            move.host == own && !digest.diskMoves.contains { $0.diskMove?.request.id == move.request.id }
+            move.host == own && !digest.diskMoves.contains { $0.storage.move?.request.id == move.request.id }
                 && !hypervisor.hasFinished(move)
         }
         moves = recorded + orphans.map { $0.at(.finishing) }

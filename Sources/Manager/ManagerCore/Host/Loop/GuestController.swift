@@ -300,7 +300,7 @@ final class GuestController: LoopPart {
             if let (entry, order) = digest.own.first(where: { $0.vm.uuid == vm }),
                 hypervisor.drifts.contains(where: { $0.orderID == order.orderID && $0.definition != nil })
             {
-                if let doubt = entry.holds.reason { core?.notMigrated(vm, doubt) }
+                if let doubt = entry.preconditions.holds.reason { core?.notMigrated(vm, doubt) }
                 return
             }
             homes.noteLossOfHistory(of: vm)
@@ -425,7 +425,8 @@ final class GuestController: LoopPart {
 
     /// Whether the master would restart the VM on a host that has `disk`.
     private func hasRefuge(_ vm: VMEntry, _ disk: String, needsLogin: Bool) -> Bool {
-        guard var liveset = view.liveset, let core, let record = core.orders.record, vm.holds.isEmpty
+        guard var liveset = view.liveset, let core, let record = core.orders.record,
+            vm.preconditions.holds.isEmpty
         else { return false }
         var reports = core.payloads.mapValues(\.report)
         if !liveset.storageLive.contains(liveset.own) {

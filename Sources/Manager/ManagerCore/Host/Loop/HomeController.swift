@@ -190,7 +190,7 @@ final class HomeController: LoopPart {
         report.errors = [:]
         for chore in chores { carryOut(chore, followed, formerErrors: errors, moves) }
         report.others = domains.values.filter { domain in
-            domain.uuid != StartHook.probeUUID && followed.vms[domain.uuid]?.home?.host != own
+            domain.uuid != StartHook.probeUUID && followed.vms[domain.uuid]?.ownership.home?.host != own
         }.sorted { $0.uuid < $1.uuid }.map { domain in
             var domain = domain
             domain.digest = nil
@@ -211,7 +211,7 @@ final class HomeController: LoopPart {
 
     /// Whether a host's report is older than a VM's move away from it, so that its next beat is evidence.
     private func awaitsBeat(_ followed: FollowedRecord) -> Bool {
-        let moved = followed.record.vms.filter { $0.handovers?.beats.isEmpty == false }
+        let moved = followed.record.vms.filter { $0.ownership.handovers?.beats.isEmpty == false }
         return moved.contains { vm in core?.payloads.values.contains { vm.outdates($0.report) } == true }
     }
 
@@ -240,7 +240,7 @@ final class HomeController: LoopPart {
         query.keepsHistory = true
         guard let copy = driver.definition(query) else { return nil }
         // A definition with a disk that the guest has left is older than the recorded one.
-        if copy.text == recorded || vm.diskTrail?.holds(booting: copy.needs).isEmpty == false {
+        if copy.text == recorded || vm.storage.trail?.holds(booting: copy.needs).isEmpty == false {
             return (.recorded, [])
         }
         let written = copy.needs?.writtenDisks ?? []
@@ -250,7 +250,7 @@ final class HomeController: LoopPart {
     /// Whether this host's stored definition of the VM is the current one.
     func isSettled(_ vm: VMEntry) -> Bool {
         guard let own = core?.orders.host ?? view.copy?.own else { return false }
-        let guest = vm.home?.host == own ? nil : driver.guests().first { $0.uuid == vm.uuid }
+        let guest = vm.ownership.home?.host == own ? nil : driver.guests().first { $0.uuid == vm.uuid }
         return decider.isSettled(vm, on: own, guest: guest.map { RunningGuest($0) })
     }
 
@@ -291,7 +291,7 @@ final class HomeController: LoopPart {
         case .defined(let uuid):
             decider.undefined.remove(uuid)
             // Somebody wants this copy, so it is no longer one that the VM has left behind.
-            if let vm = followed?.vms[uuid], let own = core?.orders.host, vm.home?.host != own,
+            if let vm = followed?.vms[uuid], let own = core?.orders.host, vm.ownership.home?.host != own,
                 vm.hasMovedOn(from: own) || !vm.startOrders.contains(where: { $0.host == own })
             {
                 decider.store.tokens[uuid] = nil
@@ -299,7 +299,7 @@ final class HomeController: LoopPart {
             }
         case .stopped(let uuid, let isByOperator):
             // Ignore libvirt-guests' stops during a host shutdown, which systemd ends within 30 minutes.
-            guard isOff, let vm = followed?.vms[uuid], vm.isWantedOn,
+            guard isOff, let vm = followed?.vms[uuid], vm.desired.isOn,
                 host.now() - shared.shutdownAnnouncedAt > .seconds(1800),
                 isByOperator || vm.spec.onGuestShutdown == .stayOff
             else { return }
@@ -373,7 +373,7 @@ final class HomeController: LoopPart {
         if former != settings.boot, isOff || view.liveset?.isMember == true {
             decider.store.boot = settings.boot
             if former != nil {
-                autostarts = followed.ownVMs.filter { followed.vms[$0]?.autostarts == true }
+                autostarts = followed.ownVMs.filter { followed.vms[$0]?.ownership.autostarts == true }
             }
             if view.liveset?.wasFenced == true {
                 unprotected.fenceKilled(decider.store.unprotected ?? [], now: host.now())
@@ -412,7 +412,7 @@ final class HomeController: LoopPart {
             uuid: vm.uuid,
             former: text ?? recorded,
             isHome: isSettled(vm),
-            isWantedOn: vm.isWantedOn
+            isWantedOn: vm.desired.isOn
         )
         query.keepsHistory = decider.store.lacksHistory.contains(vm.uuid)
         var live = driver.definition(query)
@@ -596,7 +596,9 @@ final class HomeController: LoopPart {
     private func endArrivalIfSourceIsDead(_ uuid: String) {
         guard let liveset = view.liveset, liveset.isMember, liveset.poolState == .active else { return }
         guard let (source, incarnation) = migrationSources[uuid] else {
-            guard let vm = followed?.vms[uuid], !vm.hasLeft, let home = vm.home?.host else { return }
+            guard let vm = followed?.vms[uuid], !vm.hasLeft, let home = vm.ownership.home?.host else {
+                return
+            }
             migrationSources[uuid] = liveset.members[home].map { (home, $0) }
             return
         }
@@ -641,7 +643,7 @@ final class HomeController: LoopPart {
     /// Takes a VM that runs here although the pool thinks otherwise, such as after `vm allow-start`.
     private func findUnclaimed(_ guest: RunningGuest, _ claim: Claim, _ now: MonotonicInstant) {
         guard guest.hasBegun, let own = core?.orders.host, let vm = followed?.vms[guest.id],
-            let home = vm.home,
+            let home = vm.ownership.home,
             vm.hasLeft && !vm.mayRunTwice
                 || home.host != own && (guest.orderID == nil || vm.hasMovedOn(from: own) || isOff),
             ownership(of: vm)?.isUnused(besides: own) == true, reader.canRead(now)
@@ -679,7 +681,7 @@ final class HomeController: LoopPart {
     /// Takes the VM of a guest that runs here; false if it has to be tried again.
     private func arrive(_ claim: Claim) -> Bool {
         guard let followed = self.followed else { return false }
-        guard let vm = followed.vms[claim.uuid], vm.home != nil else { return true }
+        guard let vm = followed.vms[claim.uuid], vm.ownership.home != nil else { return true }
         // Keep a definition that has arrived with the guest, because it is the source's definition.
         let digest = driver.domains?[vm.uuid]?.digest
         let isNew =
@@ -690,17 +692,17 @@ final class HomeController: LoopPart {
 
     /// Makes this host the VM's home; false while the hypervisor does not describe it.
     private func arrive(_ vm: VMEntry, keepsCopy: Bool, isCold: Bool, _ followed: FollowedRecord) -> Bool {
-        guard let core, let home = vm.home, let recorded = followed.record.definition(of: vm) else {
+        guard let core, let home = vm.ownership.home, let recorded = followed.record.definition(of: vm) else {
             return false
         }
         var definition = NewDefinition(text: recorded, basedOn: nil, needs: vm.needs)
-        definition.diskTrail = vm.diskTrail
+        definition.diskTrail = vm.storage.trail
         if keepsCopy || driver.domains?[vm.uuid]?.isRunning == true {
             var query = DefinitionQuery(
                 uuid: vm.uuid,
                 former: recorded,
                 isHome: keepsCopy,
-                isWantedOn: vm.isWantedOn
+                isWantedOn: vm.desired.isOn
             )
             query.keepsHistory = true
             guard let live = driver.definition(query) else { return false }
@@ -745,14 +747,14 @@ extension TrackedVM {
         self.init(
             uuid: vm.uuid,
             definition: text,
-            isWantedOn: vm.isWantedOn,
+            isWantedOn: vm.desired.isOn,
             firmware: record.firmwarePlan(of: vm)
         )
         (name, definitionHash) = (vm.name, vm.definitionHash)
-        failedMigrations = vm.failedMoves?.count ?? 0
-        homes = vm.diskHomes
-        trail = vm.diskTrail.flatMap { $0.left.isEmpty ? nil : $0 }
-        runningSince = vm.diskHistory?.runningSince
+        failedMigrations = vm.migration.failed?.count ?? 0
+        homes = vm.storage.homes
+        trail = vm.storage.trail.flatMap { $0.left.isEmpty ? nil : $0 }
+        runningSince = vm.storage.history?.runningSince
         hookProvidesDisks = vm.hookProvidesDisks
         storages = vm.needs?.storages ?? []
         localDevices = (homes?.files ?? [:]).filter { name, file in

@@ -98,26 +98,28 @@ struct RecordDigest {
     init(_ record: PoolRecord, host: Int) {
         version = record.version
         needs = PoolNeeds(record)
-        resting = record.vms.filter { $0.home?.host == host && !$0.startOrders.contains { $0.host == host } }
+        resting = record.vms.filter {
+            $0.ownership.home?.host == host && !$0.startOrders.contains { $0.host == host }
+        }
         own = record.vms(on: host).flatMap { vm in vm.startOrders.filter { $0.host == host }.map { (vm, $0) }
         }
         ownDisks = Set(own.flatMap { vm, _ in vm.disksInUse.filter { vm.needs?.disks?[$0] != .read } })
         ownIndex = Dictionary(own.indices.map { ("\(own[$0].order.orderID)", $0) }) { first, _ in first }
         unreported = record.vms.compactMap { vm in
-            vm.unreportedOrder.flatMap { $0.host == host ? (vm, $0) : nil }
+            vm.preconditions.unreportedOrder.flatMap { $0.host == host ? (vm, $0) : nil }
         }
-        diskMoves = record.vms.filter { $0.diskMove?.stage ?? .ended != .ended }
+        diskMoves = record.vms.filter { $0.storage.move?.stage ?? .ended != .ended }
         mirrors = (record.mirrors ?? []).map { ($0, record.user(of: $0)) }
         hooked = Set(record.vms.filter(\.hookProvidesDisks).map(\.uuid))
-        checkedFrom = record.vms.compactMap(\.checkedFrom).max() ?? .zero
+        checkedFrom = record.vms.compactMap(\.preconditions.checkedFrom).max() ?? .zero
         busyHosts = Set(record.vms.compactMap(\.startOrders.first?.host))
         hasPendingStarts = record.vms.contains { !$0.startOrders.allSatisfy(\.isRunning) }
         isSettled =
             record.maintenance(of: host) == nil
             && record.vms.allSatisfy { vm in
-                guard vm.isWantedOn else { return vm.startOrders.isEmpty }
+                guard vm.desired.isOn else { return vm.startOrders.isEmpty }
                 guard vm.startOrders.count == 1, let order = vm.startOrders.first else { return false }
-                return order.isRunning && vm.moveTo == nil && !record.isInMaintenance(order.host)
+                return order.isRunning && vm.migration.request == nil && !record.isInMaintenance(order.host)
             }
     }
 }

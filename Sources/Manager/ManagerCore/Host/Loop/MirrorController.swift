@@ -187,11 +187,11 @@ final class MirrorController: LoopPart {
     private func use(of mirror: DiskMirror, _ vm: VMEntry?, _ guest: Guest?) -> MirrorRule.Use {
         if let guest { return guest.state == .incoming ? .incoming : .run }
         guard let vm, let orders = core?.orders, mirror.stage != .creating else { return .nothing }
-        if let move = vm.diskMove, move.host == orders.host, move.isOpen, !hypervisor.hasFinished(move) {
+        if let move = vm.storage.move, move.host == orders.host, move.isOpen, !hypervisor.hasFinished(move) {
             return vm.isFilling(mirror) ? .run : .start
         }
         guard !handStarts.contains(vm.uuid) else { return .start }
-        guard let order = orders.startOrder(on: vm), !order.isRunning, vm.isWantedOn,
+        guard let order = orders.startOrder(on: vm), !order.isRunning, vm.desired.isOn,
             !orders.results.contains(where: { $0.orderID == order.orderID })
         else { return .nothing }
         return order.arrival == nil ? .start : .arrival

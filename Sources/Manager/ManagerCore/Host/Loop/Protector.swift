@@ -181,11 +181,11 @@ final class Protector: LoopPart {
                 )
                 continue
             }
-            guard homes.isSettled(vm), vm.home?.host == core?.orders.host,
+            guard homes.isSettled(vm), vm.ownership.home?.host == core?.orders.host,
                 isOff || vm.startOrders.allSatisfy(\.isRunning),
-                vm.diskMove?.host != vm.home?.host || vm.diskMove?.stage == .ended
-                    || hypervisor.hasFinished(vm.diskMove),
-                vm.home.flatMap({ homes.ownership(of: vm)?.isUnused(besides: $0.host) }) == true
+                vm.storage.move?.host != vm.ownership.home?.host || vm.storage.move?.stage == .ended
+                    || hypervisor.hasFinished(vm.storage.move),
+                vm.ownership.home.flatMap({ homes.ownership(of: vm)?.isUnused(besides: $0.host) }) == true
             else {
                 refusals.append(
                     "'\(vm.name)' is not released, because it is being started,"

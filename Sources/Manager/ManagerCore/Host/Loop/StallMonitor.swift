@@ -50,7 +50,7 @@ final class StallMonitor: LoopPart {
         guard let liveset = view.liveset, !liveset.isFencing, !hypervisor.isDown else { return }
         for result in results where result.outcome == .ended && result.mark != .byHand {
             guard let (vm, order) = digest.ownIndex["\(result.orderID)"].map({ digest.own[$0] }),
-                vm.isWantedOn, order.isRunning, order.number == liveset.ownNumber,
+                vm.desired.isOn, order.isRunning, order.number == liveset.ownNumber,
                 !guests.contains(where: { $0.uuid == vm.uuid })
             else { continue }
             let lastSeen = watchedAt ?? result.unwatchedSince ?? result.lastSeenAt ?? order.wallSeconds

@@ -66,7 +66,7 @@ final class StandbyReporter: LoopPart {
             }
         }
         if pending.count <= StandbyReporter.pendingLimit {
-            report.coversThrough = record.vms.lazy.map(\.wantedSince).max() ?? .zero
+            report.coversThrough = record.vms.lazy.map(\.desired.since).max() ?? .zero
             report.exceptions.merge(pending) { $1 }
         }
         if !record.vms.isEmpty { addHostChecks(checks, to: &report, &ages, &waiting) }
@@ -156,7 +156,9 @@ final class StandbyReporter: LoopPart {
             || ages.oldest.count > progress.checkedAt.count
         {
             // Keep the values of this host's earlier runs for as long as a VM needs them.
-            let needed = Set(record.vms.flatMap { $0.diskHomes?.files.values.compactMap(\.counter) ?? [] })
+            let needed = Set(
+                record.vms.flatMap { $0.storage.homes?.files.values.compactMap(\.counter) ?? [] }
+            )
             progress.counters = progress.counters.filter { needed.contains($0.key) }.merging(counters) { $1 }
             stampedAt = ages.now
             for (kind, at) in ages.oldest where !ages.hasInherited {

@@ -211,9 +211,9 @@ final class StartGuard: LoopPart {
             let entry = vm.uuid == claim.uuid ? claim.entry : claim.sharing
             // Only the home's definition can start; another host's says nothing about the VM.
             if entry == .arrival || entry == .start && followed.ownVMs.contains(vm.uuid) {
-                vm.holds = vm.holds(booting: start.needs)
+                vm.preconditions.holds = vm.holds(booting: start.needs)
             }
-            if hypervisor.hasFinished(vm.diskMove) { vm.diskMove = nil }
+            if hypervisor.hasFinished(vm.storage.move) { vm.storage.move = nil }
             guard var ownership = homes.ownership(of: vm) else { return .wait("the daemon does not answer") }
             // Ask the driver too: a forced start needs no claim, so this host's last report may lack it.
             if entry.isOtherDomain, driver.guests().contains(where: { $0.uuid == vm.uuid }) {
@@ -228,10 +228,10 @@ final class StartGuard: LoopPart {
             }
             if start.attempt.isAllowed {
                 // A forced start overrules doubts and silent hosts, but not what a working host reports.
-                vm.holds.removeAll { $0.ends(with: .found) || $0.hostOfCopy != nil }
+                vm.preconditions.holds.removeAll { $0.ends(with: .found) || $0.hostOfCopy != nil }
                 ownership.hasOutdatedDisk = false
                 ownership.hasLeft = false
-                ownership.isHeld = !vm.holds.isEmpty || vm.isMovingDisks
+                ownership.isHeld = !vm.preconditions.holds.isEmpty || vm.isMovingDisks
                 ownership.owner = entry == .start ? core.orders.host : ownership.owner
                 ownership.uses.removeAll { core.silentHosts.contains($0.host) }
             }
@@ -271,7 +271,7 @@ final class StartGuard: LoopPart {
             guard homes.isSettled(vm) else {
                 return .wait("'\(vm.name)' is being defined on this host; try again")
             }
-            if vm.diskHistory?.unwatched != nil, vm.release?.host != own {
+            if vm.storage.history?.unwatched != nil, vm.release?.host != own {
                 return .refuse(
                     "the last host of '\(vm.name)' has failed, so its disks must be checked;"
                         + " start it with 'holdfast vm start'"
@@ -308,7 +308,7 @@ final class StartGuard: LoopPart {
         guard !vm.hasMovedOn(from: order.host) else {
             return .failed(name: vm.name, reason: "somebody has migrated it since the order was given")
         }
-        if order.arrival == nil, let doubt = vm.holds.first(where: { $0.hostOfCopy != nil }) {
+        if order.arrival == nil, let doubt = vm.preconditions.holds.first(where: { $0.hostOfCopy != nil }) {
             return .held(name: vm.name, doubt)
         }
         if let domain = driver.domains?[spec.uuid], !domain.isRunning, !homes.isSettled(vm),
@@ -318,7 +318,8 @@ final class StartGuard: LoopPart {
         }
         // Wait for a new reading, which would show a start by hand. That is needless if the home is dead and
         // so admits no start, or for an incoming guest, which waits for its source's confirmation.
-        var isRecorded = order.arrival != nil || vm.home.map { liveset.liveset.contains($0.host) } != true
+        var isRecorded =
+            order.arrival != nil || vm.ownership.home.map { liveset.liveset.contains($0.host) } != true
         if !isRecorded {
             let reading = lookouts[order.orderID] ?? core.readings + 1
             lookouts[order.orderID] = reading

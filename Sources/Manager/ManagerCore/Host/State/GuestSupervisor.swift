@@ -116,7 +116,7 @@ struct GuestSupervisor {
             if case .kill(let why) = migrationStep { state.kill = (why, now, nil) }
             return migrationStep
         }
-        guard seen.vm.isWantedOn, seen.vm.spec.priority != .unprotected, seen.vm.startOrders.count == 1,
+        guard seen.vm.desired.isOn, seen.vm.spec.priority != .unprotected, seen.vm.startOrders.count == 1,
             guest.state == .running || guest.state == .paused, state.kill == nil
         else { return nil }
 
@@ -129,13 +129,14 @@ struct GuestSupervisor {
         {
             state.kill = ("was killed because only this host had lost \(disk), for \(limit) s", now, nil)
         } else if let (cause, standing) = ailment(seen, state, now: now) {
-            if seen.vm.holds.isEmpty,
+            if seen.vm.preconditions.holds.isEmpty,
                 seen.vm.heartbeatRestarts(before: seen.wallSeconds).count < policy.restartBudget
                     ?? VMPolicy.defaultRestartBudget
             {
                 state.kill = ("was killed because \(cause)", now, .heartbeat)
             } else {
-                state.error = "\(standing): " + (seen.vm.holds.reason ?? "its restart-budget is used up")
+                state.error =
+                    "\(standing): " + (seen.vm.preconditions.holds.reason ?? "its restart-budget is used up")
             }
         }
         if let kill = state.kill { return .kill(why: kill.why) }
@@ -213,7 +214,7 @@ struct GuestSupervisor {
 extension GuestSupervisor.Observation {
     /// Whether a reset of this host would let the VM run again.
     fileprivate var needsProof: Bool {
-        guest.lateWrites != nil && vm.isWantedOn && vm.spec.priority != .unprotected
+        guest.lateWrites != nil && vm.desired.isOn && vm.spec.priority != .unprotected
             && (lostDisk == nil || hasRefuge)
     }
 

@@ -15,12 +15,12 @@ extension OrderFollower {
                 if mutation.withdrawnGuestKept { return nil }
                 return .kill(vm: guest.id, why: "its move to this host was cancelled")
             }
-            guard vm.isWantedOn, hasWord(arrival) else { return nil }
+            guard vm.desired.isOn, hasWord(arrival) else { return nil }
             let isCurrent = liveset.isMember && record.version.epoch == epoch && arrival.epoch == epoch
             guard isCurrent || liveset.phase == .disabled else { return nil }
             return .resume(GuestSpec(vm, startOrder, definition: ""), startOrder)
         case .running:
-            guard let vm, vm.isWantedOn, let startOrder else { return nil }
+            guard let vm, vm.desired.isOn, let startOrder else { return nil }
             return successor(of: startOrder, vm)
         case .starting, .paused, .stopping, .leaving: return nil
         }

@@ -27,7 +27,7 @@ extension OrderFollower {
     ///
     /// No order asked to start them, so the follower does not restart them. The master decides.
     mutating func reportMissingUnmanaged(_ running: [ListedGuest], _ record: PoolRecord) {
-        let found = ordered.filter { $0.isWantedOn && startOrder(on: $0)?.cause == .found }
+        let found = ordered.filter { $0.desired.isOn && startOrder(on: $0)?.cause == .found }
         let names = found.isEmpty ? [] : Set(running.compactMap { record.vm(of: $0.guest)?.name })
         for vm in found where !names.contains(vm.name) {
             guard let startOrder = startOrder(on: vm) else { continue }

@@ -160,7 +160,7 @@ package struct OrderFollower: Sendable {
             running.filter { $0.guest.state != .starting }.compactMap { record.vm(of: $0.guest)?.name }
         )
         let due = ordered.filter {
-            $0.isWantedOn && startOrder(on: $0) != nil && !names.contains($0.name)
+            $0.desired.isOn && startOrder(on: $0) != nil && !names.contains($0.name)
         }
         let begun = Set(running.filter { $0.guest.state == .starting }.compactMap(\.guest.orderID))
         for vm in due.sorted(by: { $0.rank < $1.rank }) {
@@ -197,15 +197,16 @@ package struct OrderFollower: Sendable {
         running.compactMap { listed in
             // Leave a guest alone until the master knows of it; somebody may have started it manually.
             guard let vm = record.vm(of: listed.guest), let order = startOrder(on: vm),
-                !vm.isWantedOn || order.mustStop == true, listed.guest.orderID != nil || !hasEnded(order)
+                !vm.desired.isOn || order.mustStop == true, listed.guest.orderID != nil || !hasEnded(order)
             else { return nil }
-            if vm.isStopForced || order.restart == .forced {
+            if vm.desired.isStopForced || order.restart == .forced {
                 return .kill(vm: listed.guest.id, why: "the operator stops it by force")
             }
             guard listed.guest.state != .stopping else { return nil }
             let grace = order.graceSeconds ?? record.settings.stopGraceSeconds
             let why =
-                vm.isWantedOn && order.restart == nil ? "this host is being emptied" : "the operator stops it"
+                vm.desired.isOn && order.restart == nil
+                ? "this host is being emptied" : "the operator stops it"
             return .stop(vm: listed.guest.id, graceSeconds: grace, why: why)
         }
     }

@@ -61,7 +61,8 @@ enum DefinitionRules {
                 else {
                     return false
                 }
-                return use == .read ? other.isWantedOn || !other.startOrders.isEmpty : isOn || theirs != .read
+                return use == .read
+                    ? other.desired.isOn || !other.startOrders.isEmpty : isOn || theirs != .read
             }
             guard let other else { continue }
             return .sameDisk(vm: other.name, disk: disk, alias: nil)

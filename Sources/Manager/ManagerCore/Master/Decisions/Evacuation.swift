@@ -28,7 +28,7 @@ package struct Evacuation: Codable, Hashable, Sendable {
         var reasons: [String: String] = [:]
         for vm in vms {
             reasons[vm.name] = transaction.migrationObstacle(of: vm)?.description
-            if restarts, reasons[vm.name] == nil { reasons[vm.name] = vm.failedMoves?.cause.description }
+            if restarts, reasons[vm.name] == nil { reasons[vm.name] = vm.migration.failed?.cause.description }
         }
         var plan = transaction.plan(
             vms.filter { reasons[$0.name] == nil }.map { transaction.migrationNeed(of: $0) }
@@ -46,7 +46,7 @@ package struct Evacuation: Codable, Hashable, Sendable {
             reasons = Dictionary(uniqueKeysWithValues: plan.unplaced.map { ($0.name, $0.reason.description) })
             // A hold rules out the restart: the VM would be stopped, and not started again.
             for vm in vms where stuck.contains(vm.name) {
-                reasons[vm.name] = vm.holds.reason ?? reasons[vm.name]
+                reasons[vm.name] = vm.preconditions.holds.reason ?? reasons[vm.name]
             }
         }
         steps = vms.map { vm in
@@ -79,7 +79,7 @@ package struct Evacuation: Codable, Hashable, Sendable {
 extension PoolRecord {
     /// The VMs running or starting on a host that must migrate when it is evacuated.
     func vms(toLeave host: Int) -> [VMEntry] {
-        vms.filter { $0.isWantedOn && $0.startOrders.first?.host == host }
+        vms.filter { $0.desired.isOn && $0.startOrders.first?.host == host }
     }
 }
 
@@ -129,7 +129,7 @@ extension RecordTransaction {
             )
             if let vm = record.vm(step.vm), vm.startOrders.first?.host == row {
                 line.isRestart = step.isRestart
-                line.failure = vm.failedMoves?.cause.description
+                line.failure = vm.migration.failed?.cause.description
                 if next == nil, !step.isRestart {
                     line.waitsFor = job(of: vm)?.message(percent: resyncPercent(of: vm))
                     line.isGivenUp = hasGivenUp(vm)

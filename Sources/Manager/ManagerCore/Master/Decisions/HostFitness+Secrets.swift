@@ -3,7 +3,7 @@ import ManagerAPI
 extension HostFitness {
     /// Says that `host` has another value for one of the VM's secrets than the VM's home.
     func secretWarning(_ vm: VMEntry, on host: Int) -> HostObstacle? {
-        guard let secrets = vm.needs?.secrets, let home = vm.home?.host else { return nil }
+        guard let secrets = vm.needs?.secrets, let home = vm.ownership.home?.host else { return nil }
         let other = secrets.first { name in
             let digests = [host, home].compactMap { digest(of: name, on: $0)?.split(separator: " ") }
             // Digests under different keys say nothing. That happens while the pool's key is rotated.

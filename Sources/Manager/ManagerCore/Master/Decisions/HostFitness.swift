@@ -92,7 +92,7 @@ struct HostFitness {
 
     /// A file of the VM on a local file system that none of `others` reaches; nil if it has none.
     func localDisk(of vm: VMEntry, unknownTo others: [Int]) -> String? {
-        vm.diskHomes?.files.filter { name, file in
+        vm.storage.homes?.files.filter { name, file in
             file.localDevice != nil && vm.needs?.disks?[name] != nil && !others.isEmpty
                 && others.allSatisfy {
                     gaps[$0].storages.contains(name) || inspections[$0]?.localDisks?[name] ?? file != file
@@ -110,7 +110,7 @@ struct HostFitness {
         )
         boundMates = [:]
         for vm in record.vms
-        where vm.agileObstacle != nil && vm.isWantedOn && rules.group(of: vm.name).count > 1 {
+        where vm.agileObstacle != nil && vm.desired.isOn && rules.group(of: vm.name).count > 1 {
             boundMates[vm.name] = vm
         }
     }
@@ -156,7 +156,8 @@ struct HostFitness {
         {
             return obstacle
         }
-        guard standbys[host]?.exceptions.isEmpty == false, vm.overrides?.trustsRecord != true else {
+        guard standbys[host]?.exceptions.isEmpty == false, vm.preconditions.overrides?.trustsRecord != true
+        else {
             return nil
         }
         return reported(vm, on: host).disks.obstacle.flatMap { $0.isWrongDisk ? $0 : nil }
@@ -194,9 +195,9 @@ struct HostFitness {
     }
 
     func firmwareObstacle(_ vm: VMEntry, on host: Int) -> HostObstacle? {
-        guard vm.overrides?.acceptsStaleFirmware != true else { return nil }
+        guard vm.preconditions.overrides?.acceptsStaleFirmware != true else { return nil }
         let stale = vm.needs?.firmware?.first {
-            (inspections[host]?.firmware[$0] ?? 0) < (vm.firmwareSerials?[$0] ?? 0)
+            (inspections[host]?.firmware[$0] ?? 0) < (vm.storage.firmwareSerials?[$0] ?? 0)
         }
         return stale.map { .staleFirmware(path: $0, directory: settings.guestStateDirectory) }
     }

@@ -61,22 +61,22 @@ extension PoolRecord {
         case .running(let vm, let orderID, let detail):
             markRunning(vm, orderID, detail, wallSeconds, name)
         case .release(let vm, let orderID, let release, let kind, let failures):
-            update(vm) { $0.failures = failures }
+            update(vm) { $0.health.failures = failures }
             end(orderID, of: vm, release, kind, wallSeconds)
         case .found(let vm, let startOrder):
             markFound(vm, startOrder, wallSeconds, name)
         case .turnOn(let vm, let text):
             update(vm) {
-                $0.isWantedOn = true
-                $0.wantedSince = version
-                $0.isStopForced = false
+                $0.desired.isOn = true
+                $0.desired.since = version
+                $0.desired.isStopForced = false
             }
             ledger.add(.found, vm: vm, host: nil, text: text, wallSeconds: wallSeconds)
         case .leaveOff(let vm, let text):
             update(vm) {
-                $0.isWantedOn = false
-                $0.wantedSince = version
-                $0.moveTo = nil
+                $0.desired.isOn = false
+                $0.desired.since = version
+                $0.migration.request = nil
             }
             ledger.add(.leftOff, vm: vm, host: nil, text: text, wallSeconds: wallSeconds)
         case .move(let vm, let step):
@@ -123,8 +123,10 @@ extension PoolRecord {
         update(vm) { entry in
             entry.startOrders.removeAll { $0.orderID == orderID }
             entry.release = release
-            if kind == .ended || kind == .stopped { entry.suspicion = nil }
-            if release.cause == .moved { entry.movedFrom = entry.movedFrom ?? release.host }
+            if kind == .ended || kind == .stopped { entry.health.suspicion = nil }
+            if release.cause == .moved {
+                entry.migration.movedFrom = entry.migration.movedFrom ?? release.host
+            }
             if release.cause == .hostLost, let host = release.host { entry.noteLoss(on: host) }
         }
         ledger.add(
@@ -157,7 +159,7 @@ extension PoolRecord {
     ) {
         update(vm) {
             $0.startOrders.append(order)
-            $0.search = nil
+            $0.preconditions.search = nil
             $0.sortOrders()
             $0.noteRun(on: order.host)
         }
@@ -172,7 +174,9 @@ extension PoolRecord {
     }
 
     private mutating func amend(_ entry: VMEntry, _ text: String?, _ wallSeconds: Int64) {
-        let lacksMedium = entry.missingMedia != nil && entry.missingMedia != vm(entry.name)?.missingMedia
+        let lacksMedium =
+            entry.storage.missingMedia != nil
+            && entry.storage.missingMedia != vm(entry.name)?.storage.missingMedia
         update(entry.name) { $0 = entry }
         guard let text else { return }
         let event: EventKind? = lacksMedium ? .mediumMissing : nil
@@ -202,10 +206,10 @@ extension PoolRecord {
         )
         update(vm) {
             $0.startOrders = [startOrder]
-            $0.search = nil
-            $0.failedMoves = nil
+            $0.preconditions.search = nil
+            $0.migration.failed = nil
         }
-        update(vm) { $0.handovers?.beats[startOrder.host] = nil }
+        update(vm) { $0.ownership.handovers?.beats[startOrder.host] = nil }
         ledger.add(
             .ordered,
             vm: vm,
@@ -237,12 +241,12 @@ extension PoolRecord {
             guard let index = entry.startOrders.firstIndex(where: { $0.orderID == orderID }) else { return }
             entry.startOrders[index].isRunning = true
             entry.startOrders[index].arrival = nil
-            entry.overrides = nil
-            entry.diskHistory?.unwatched = nil
+            entry.preconditions.overrides = nil
+            entry.storage.history?.unwatched = nil
             entry.noteRunning(since: entry.startOrders[index].wallSeconds)
             host = entry.startOrders[index].host
             entry.noteRun(on: entry.startOrders[index].host)
-            if entry.moveTo?.host == host { entry.moveTo = nil }
+            if entry.migration.request?.host == host { entry.migration.request = nil }
         }
         guard let host else { return }
         ledger.add(

@@ -5,7 +5,7 @@ import PoolModel
 extension RecordTransaction {
     mutating func advanceDiskMoves() {
         for vm in record.vms {
-            guard var move = vm.diskMove, move.stage != .ended else { continue }
+            guard var move = vm.storage.move, move.stage != .ended else { continue }
             let hadFailed = move.failure != nil
             advance(&move, of: vm)
             for var mirror in mirrors(for: move)
@@ -14,7 +14,7 @@ extension RecordTransaction {
                 add(.mirror(path: mirror.path, mirror))
             }
             let hasOutcome = move.stage == .ended || !hadFailed && move.failure != nil && isAway(move.host)
-            amend(vm.name, hasOutcome ? vm.outcome(of: move) : nil) { $0.diskMove = move }
+            amend(vm.name, hasOutcome ? vm.outcome(of: move) : nil) { $0.storage.move = move }
         }
     }
 
@@ -31,7 +31,7 @@ extension RecordTransaction {
         // Wait until the new disks are recorded, or until the VM is on hold because its definition cannot be
         // recorded. Either way, no host starts the VM from the old disk.
         if step.stage == .switching, !step.copies.allSatisfy(vm.movedDisks.contains),
-            !vm.holds.contains(where: { $0.ends(with: .definitionFits) })
+            !vm.preconditions.holds.contains(where: { $0.ends(with: .definitionFits) })
         {
             return
         }
@@ -77,8 +77,8 @@ extension RecordTransaction {
             return vm.startOrders.first?.orderID.number == order
                 ? nil : .runEnded(host: name(move.host))
         }
-        if vm.isWantedOn || !vm.startOrders.isEmpty { return .vmStarted }
-        if vm.home?.host != move.host { return .newHome }
+        if vm.desired.isOn || !vm.startOrders.isEmpty { return .vmStarted }
+        if vm.ownership.home?.host != move.host { return .newHome }
         return input.liveset.liveset.contains(move.host) ? nil : .hostLeft(host: name(move.host))
     }
 }

@@ -14,7 +14,7 @@ extension RecordTransaction {
                 followLocalDisks(of: vm)
                 continue
             }
-            if let former = vm.diskHomes, former.order == homes.order {
+            if let former = vm.storage.homes, former.order == homes.order {
                 homes.files.merge(former.files) { reported, recorded in
                     var file = recorded
                     if reported.device == recorded.device { file.update(from: reported) }
@@ -25,28 +25,28 @@ extension RecordTransaction {
                 vm.needs?.disks?[name].map { $0 != .read || file.device != nil }
                     ?? (vm.needs?.sharedData?.contains(name) == true)
             }
-            if homes != vm.diskHomes { amend(vm.name) { $0.diskHomes = homes } }
+            if homes != vm.storage.homes { amend(vm.name) { $0.storage.homes = homes } }
         }
     }
 
     /// Remembers the local files on a VM's home, so that no host mistakes its own file of that name for the
     /// disk.
     private mutating func followLocalDisks(of vm: VMEntry) {
-        guard let home = vm.home?.host, vm.diskHomes?.host ?? home == home,
+        guard let home = vm.ownership.home?.host, vm.storage.homes?.host ?? home == home,
             let local = input.reports[home]?.hypervisor?.inspection.localDisks
         else { return }
-        var homes = vm.diskHomes ?? DiskHomes(host: home, order: 0)
+        var homes = vm.storage.homes ?? DiskHomes(host: home, order: 0)
         for name in vm.needs?.writtenDisks ?? []
         where homes.files[name] == nil && vm.needs?.disks?[name] == .write && local[name]?.device == nil {
             homes.files[name] = local[name]
         }
-        if !homes.files.isEmpty, homes != vm.diskHomes { amend(vm.name) { $0.diskHomes = homes } }
+        if !homes.files.isEmpty, homes != vm.storage.homes { amend(vm.name) { $0.storage.homes = homes } }
     }
 
     /// Notes when the pool learnt that a disk was left; a file that is written later counts as a new disk.
     mutating func dateLeftDisks() {
-        for vm in record.vms where vm.diskTrail?.left.contains(where: { $0.at == nil }) == true {
-            amend(vm.name) { [now = input.wallSeconds] in $0.diskTrail?.date(at: now) }
+        for vm in record.vms where vm.storage.trail?.left.contains(where: { $0.at == nil }) == true {
+            amend(vm.name) { [now = input.wallSeconds] in $0.storage.trail?.date(at: now) }
         }
     }
 
@@ -55,9 +55,9 @@ extension RecordTransaction {
         guard let since else { return }
         let now = input.wallSeconds
         amend(vm.name) { entry in
-            var history = entry.diskHistory ?? DiskHistory()
+            var history = entry.storage.history ?? DiskHistory()
             history.unwatched = min(since, history.unwatched?.lowerBound ?? now, now)...now
-            entry.diskHistory = history
+            entry.storage.history = history
         }
     }
 
@@ -82,7 +82,7 @@ extension RecordTransaction {
     /// Why libvirt would refuse to migrate the VM, although another host may be able to restart it.
     func migrationRefusal(of vm: VMEntry) -> MigrationObstacle? {
         guard let order = vm.startOrders.first else { return nil }
-        let local = vm.diskHomes?.files.filter {
+        let local = vm.storage.homes?.files.filter {
             $0.value.localDevice != nil && vm.needs?.disks?[$0.key] != nil
         }
         return local?.keys.min().map { .localDisk(disk: $0) }
@@ -93,7 +93,7 @@ extension RecordTransaction {
     /// The host that keeps the memory of a stopped VM, which a boot from its disks would make stale.
     func hostWithSavedMemory(of vm: VMEntry) -> Int? {
         // Only the home counts: any other host discards the saved memory with its old definition.
-        (vm.home.map { [$0.host] } ?? input.liveset.rows).first {
+        (vm.ownership.home.map { [$0.host] } ?? input.liveset.rows).first {
             mayBeOn($0) && input.reports[$0]?.hypervisor?.inspection.saved?.contains(vm.uuid) == true
         }
     }
@@ -167,17 +167,19 @@ extension PoolDisks {
         for vm in record.vms {
             if !vm.startOrders.isEmpty { ordered.insert(vm.uuid) }
             if vm.startOrders.contains(where: \.isRunning) { running.insert(vm.uuid) }
-            unwatched[vm.uuid] = vm.diskHistory?.unwatched
+            unwatched[vm.uuid] = vm.storage.history?.unwatched
         }
         let guests = reports.flatMap { $0.hypervisor?.inspection.unmanaged ?? [] }
         foreign = Set(guests.filter { record.vm(uuid: $0.uuid) == nil }.flatMap(\.disks.keys))
         for (uuid, files) in reports.compactMap({ $0.hypervisor?.inspection.rawFiles }).joined()
         where record.vm(uuid: uuid) == nil { foreign.formUnion(files) }
         // Count a block job's target as foreign, so that it is not taken for a copy of another VM's disk.
-        for case .blockJob(_, let target) in record.vms.flatMap(\.holds) { foreign.insert(target) }
+        for case .blockJob(_, let target) in record.vms.flatMap(\.preconditions.holds) {
+            foreign.insert(target)
+        }
         // Likewise a disk move's copy: no guest writes only to it before the record has it ([OWN-6]).
         for vm in record.vms {
-            for copy in vm.diskMove?.copies ?? [] where !vm.movedDisks.contains(copy) {
+            for copy in vm.storage.move?.copies ?? [] where !vm.movedDisks.contains(copy) {
                 foreign.insert(copy.to)
             }
         }

@@ -23,10 +23,10 @@ extension RecordTransaction {
     /// Takes what a host that is back has kept of the runs for which VMs are held.
     mutating func endHolds() {
         for vm in record.vms {
-            guard let order = vm.unreportedOrder else { continue }
+            guard let order = vm.preconditions.unreportedOrder else { continue }
             // Stop waiting if the hold is gone: the operator may have decided meanwhile.
-            guard vm.holds.contains(where: { $0.ends(with: .hostReturned) }) else {
-                amend(vm.name) { $0.unreportedOrder = nil }
+            guard vm.preconditions.holds.contains(where: { $0.ends(with: .hostReturned) }) else {
+                amend(vm.name) { $0.preconditions.unreportedOrder = nil }
                 continue
             }
             guard hasRecalled(order) else { continue }
@@ -35,13 +35,13 @@ extension RecordTransaction {
             }) {
                 follow(drift, of: vm)
             } else {
-                amend(vm.name) { $0.holds.end(with: .hostReturned) }
+                amend(vm.name) { $0.preconditions.holds.end(with: .hostReturned) }
             }
             amend(vm.name) { entry in
-                entry.unreportedOrder = nil
+                entry.preconditions.unreportedOrder = nil
                 // If the VM has a new home by now, change the token so that the home defines it again.
-                if entry.definitionHash != vm.definitionHash, entry.home?.host != order.host {
-                    entry.home?.token = "\(order.orderID)+"
+                if entry.definitionHash != vm.definitionHash, entry.ownership.home?.host != order.host {
+                    entry.ownership.home?.token = "\(order.orderID)+"
                 }
             }
         }

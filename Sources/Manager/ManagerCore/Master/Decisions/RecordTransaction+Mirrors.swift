@@ -98,7 +98,7 @@ extension RecordTransaction {
     /// The hosts that the pool keeps although they have lost one channel ([FAULT-12]).
     var sparedHosts: [Int] {
         input.liveset.members.keys.sorted().filter { row in
-            let vms = record.vms(on: row).filter(\.isWantedOn)
+            let vms = record.vms(on: row).filter(\.desired.isOn)
             guard vms.flatMap(fitness.mirrors(of:)).contains(where: { $0.soleHost == name(row) }) else {
                 return false
             }

@@ -23,11 +23,11 @@ extension RecordTransaction {
             guard let order = arrived ?? vm.startOrders.first,
                 let drift = newest(byOrder[order.orderID] ?? [], of: order)
             else { continue }
-            if let home = vm.home, home.host != order.host {
+            if let home = vm.ownership.home, home.host != order.host {
                 // Ignore the report if somebody has migrated the VM away since.
                 if order.isRunning || vm.hasMovedOn(from: order.host) { continue }
                 // The VM has run there, so the old home's definition is out of date.
-                amend(vm.name) { $0.home = Home(order) }
+                amend(vm.name) { $0.ownership.home = Home(order) }
             }
             follow(drift, of: vm)
         }
@@ -39,7 +39,7 @@ extension RecordTransaction {
         if let hold = drift.definition.flatMap({ follow($0, for: vm) }) { holds.add(hold) }
         let text = holds.reason.map { "it is not restarted without the operator: \($0)" }
         amend(record.vm(uuid: vm.uuid)?.name ?? vm.name, text) {
-            $0.holds.replace(endedBy: .runReported, with: holds)
+            $0.preconditions.holds.replace(endedBy: .runReported, with: holds)
         }
     }
 
@@ -82,10 +82,13 @@ extension RecordTransaction {
     mutating func followFirmware() {
         for vm in record.vms {
             for path in vm.needs?.firmware ?? [] {
-                guard let serial = fitness.newestSerial(of: path), serial > vm.firmwareSerials?[path] ?? 0
+                guard let serial = fitness.newestSerial(of: path),
+                    serial > vm.storage.firmwareSerials?[path] ?? 0
                 else { continue }
                 amend(vm.name) {
-                    $0.firmwareSerials = ($0.firmwareSerials ?? [:]).merging([path: serial]) { $1 }
+                    $0.storage.firmwareSerials = ($0.storage.firmwareSerials ?? [:]).merging([path: serial]) {
+                        $1
+                    }
                 }
             }
         }
@@ -93,7 +96,7 @@ extension RecordTransaction {
 
     /// Why a VM gets no start order now, whatever host has room; nil if it may get one.
     func startObstacle(_ vm: VMEntry, among index: ClashIndex? = nil) -> WaitReason? {
-        if !vm.holds.isEmpty { return vm.held(name) }
+        if !vm.preconditions.holds.isEmpty { return vm.held(name) }
         if vm.spec.policy?.onHostShutdown == .wait || fitness.tie(of: vm) != nil, vm.release?.cause == .moved,
             let host = vm.release?.host, isShuttingDown(host)
         {
@@ -104,16 +107,20 @@ extension RecordTransaction {
         }
         // Look for other users of the disks, because a disk can be attached by hand after the registration. A
         // forced start ignores only the silent hosts.
-        let users = DiskUsers(self, vms: [], besides: vm.overrides?.trustsRecord == true ? input.silent : [])
+        let users = DiskUsers(
+            self,
+            vms: [],
+            besides: vm.preconditions.overrides?.trustsRecord == true ? input.silent : []
+        )
         if let rival = users.rival(of: vm) { return .conflict(cause: rival) }
-        if vm.overrides?.trustsRecord != true {
+        if vm.preconditions.overrides?.trustsRecord != true {
             let others = (index?.sharers(of: vm.needs).compactMap { record.vm($0) } ?? record.vms).filter {
-                $0.name != vm.name && (!$0.startOrders.isEmpty || $0.isWantedOn && $0.name < vm.name)
+                $0.name != vm.name && (!$0.startOrders.isEmpty || $0.desired.isOn && $0.name < vm.name)
             }
             if let clash = DefinitionRules.clash(vm.needs, on: vm.place, with: others, keys) {
                 return .conflict(cause: clash)
             }
-            if vm.search != nil, let host = hostWithSavedMemory(of: vm) {
+            if vm.preconditions.search != nil, let host = hostWithSavedMemory(of: vm) {
                 return .savedImage(host: name(host))
             }
         }
@@ -127,7 +134,7 @@ extension RecordTransaction {
             return .inUse(host: name(use.host), use: use.waitKind)
         }
         // Wait for reports: whoever starts the VM again or repairs a failed start may have edited it.
-        if vm.search != nil || vm.release?.cause == .failedStart,
+        if vm.preconditions.search != nil || vm.release?.cause == .failedStart,
             case let hosts = awaitedHosts(of: vm).filter(isUnheard), !hosts.isEmpty
         {
             return wait(forHosts: hosts)
@@ -137,13 +144,15 @@ extension RecordTransaction {
 
     /// Why it is not known yet that no host runs the VM; nil once that is known.
     func searchObstacle(_ vm: VMEntry) -> WaitReason? {
-        guard let search = vm.search, let since = vm.checkedFrom else { return nil }
+        guard let search = vm.preconditions.search, let since = vm.preconditions.checkedFrom else {
+            return nil
+        }
         var awaited: [String] = []
         let informed = awaitedHosts(of: vm)
         for host in input.liveset.rows where mayBeOn(host) {
             let report = input.reports[host]
             let answers = report != nil && !input.silent.contains(host) && report?.hypervisor?.isDown != true
-            guard answers || search == .everyHost && vm.overrides?.trustsRecord != true else {
+            guard answers || search == .everyHost && vm.preconditions.overrides?.trustsRecord != true else {
                 if informed.contains(host), (report?.checked ?? .zero) < since {
                     return wait(forHosts: [host])
                 }

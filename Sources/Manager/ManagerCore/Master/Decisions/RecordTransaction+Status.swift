@@ -30,15 +30,16 @@ extension RecordTransaction {
     }
 
     private func statusWithoutOrder(of vm: VMEntry) -> VMStatus {
-        guard vm.isWantedOn else {
-            if !vm.holds.isEmpty { return .offHeld(cause: vm.held(name)) }
+        guard vm.desired.isOn else {
+            if !vm.preconditions.holds.isEmpty { return .offHeld(cause: vm.held(name)) }
             if let host = evidence.hostOfPausedEmulator(vm) { return .offWithEmulator(host: host) }
-            guard let host = vm.home?.host, let error = input.reports[host]?.homes?.errors[vm.uuid] else {
+            guard let host = vm.ownership.home?.host, let error = input.reports[host]?.homes?.errors[vm.uuid]
+            else {
                 return .off
             }
             return .offUndefined(host: name(host), error: error)
         }
-        guard vm.holds.isEmpty else { return .waiting(cause: vm.held(name), failedStart: nil) }
+        guard vm.preconditions.holds.isEmpty else { return .waiting(cause: vm.held(name), failedStart: nil) }
         return .waiting(
             cause: vm.wait ?? .poolInactive(state: input.liveset.poolState.rawValue),
             failedStart: vm.release?.cause == .failedStart ? vm.release?.end : nil
@@ -54,9 +55,9 @@ extension RecordTransaction {
             guest.error.map { .guestError(error: $0) },
             guest.lacksAgent.map { _ in .agentMissing },
             guest.awaitsReadiness.map { _ in .notReady },
-            vm.holds.isEmpty ? nil : .held(holds: vm.holds),
+            vm.preconditions.holds.isEmpty ? nil : .held(holds: vm.preconditions.holds),
             fitness.deadUplink(of: vm, on: host).map { .uplinkLost(network: $0) },
-            vm.wait == nil ? vm.failedMoves.map { .migrationFailed(cause: $0.cause) } : nil,
+            vm.wait == nil ? vm.migration.failed.map { .migrationFailed(cause: $0.cause) } : nil,
             input.reports[host]?.homes?.errors[vm.uuid].map { .undefined(error: $0) },
             vm.wait.map { .migrationWaits(cause: $0) },
         ]

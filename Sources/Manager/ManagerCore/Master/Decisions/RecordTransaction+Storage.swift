@@ -9,17 +9,17 @@ extension RecordTransaction {
         for (host, report) in input.reports.sorted(by: { $0.key < $1.key }) {
             for guest in report.running {
                 guard let addresses = guest.clientAddresses, let vm = record.vm(of: guest),
-                    addresses != vm.diskClients, let order = vm.startOrders.first, order.host == host,
+                    addresses != vm.storage.clients, let order = vm.startOrders.first, order.host == host,
                     order.orderID == guest.orderID
                 else { continue }
-                amend(vm.name) { $0.diskClients = addresses }
+                amend(vm.name) { $0.storage.clients = addresses }
             }
         }
     }
 
     /// The VMs that should run, and whose disks only `host` serves.
     func vms(servedBy host: Int) -> [VMEntry] {
-        record.vms.filter { $0.isWantedOn && fitness.diskServers(of: $0).contains(host) }
+        record.vms.filter { $0.desired.isOn && fitness.diskServers(of: $0).contains(host) }
     }
 
     /// The storage that only this host serves, in words; nil if there is none.

@@ -12,7 +12,7 @@ extension RestartDecider {
                 $0.index == proof.index && $0.number == proof.number
             }),
             // It is no failover if the VM stayed off, and an operator started it later.
-            vm.wantedSince.epoch < loss.removedIn
+            vm.desired.since.epoch < loss.removedIn
         else { return nil }
         let now = input.now.nanoseconds
         // Also use the order's wall-clock age, because the pacing can have restarted since the order.

@@ -52,13 +52,13 @@ extension RestartDecider {
         }
         guard !holds(transaction.record) else { return [:] }
         var record = transaction.record
-        for vm in optional { record.update(vm.name) { $0.isWantedOn = false } }
+        for vm in optional { record.update(vm.name) { $0.desired.isOn = false } }
         guard holds(record) else { return [:] }
         var held: [String: WaitReason] = [:]
         var least = Int.max
         for vm in optional.sorted(by: { $0.spec.memoryMiB < $1.spec.memoryMiB }) {
             var next = record
-            next.update(vm.name) { $0.isWantedOn = true }
+            next.update(vm.name) { $0.desired.isOn = true }
             // A VM at least as large as a held one also waits, without another search.
             if vm.spec.memoryMiB < least, holds(next) {
                 record = next

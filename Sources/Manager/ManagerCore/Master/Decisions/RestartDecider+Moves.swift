@@ -23,16 +23,16 @@ extension RestartDecider {
         for vm in requests {
             if let migrationObstacle = transaction.migrationObstacle(of: vm) {
                 ordering.reasons[vm.name] = .cannotMigrate(cause: migrationObstacle)
-            } else if let failed = vm.failedMoves, transaction.hasGivenUp(vm) {
+            } else if let failed = vm.migration.failed, transaction.hasGivenUp(vm) {
                 ordering.reasons[vm.name] = .migrationsFailed(count: failed.count, cause: failed.cause)
             } else if let job = transaction.job(of: vm) {
                 ordering.delays[vm.name] = .job(job: job, percent: transaction.resyncPercent(of: vm))
-            } else if vm.moveTo?.isReturn == true, let host = vm.moveTo?.host,
+            } else if vm.migration.request?.isReturn == true, let host = vm.migration.request?.host,
                 transaction.targetObstacle(host) == nil, transaction.isMakingFirstChecks(host)
             {
                 ordering.delays[vm.name] = .firstChecks(host: transaction.name(host))
             } else if pacing.mustStay(vm.name, now: now) {
-                ordering.delays[vm.name] = .migrationBackOff(cause: vm.failedMoves?.cause)
+                ordering.delays[vm.name] = .migrationBackOff(cause: vm.migration.failed?.cause)
             } else if isSteady(vm, transaction) {
                 ready.append(vm)
             }
@@ -72,11 +72,11 @@ extension RestartDecider {
     }
 
     private func isToMove(_ vm: VMEntry, _ transaction: RecordTransaction) -> Bool {
-        guard vm.isWantedOn, vm.startOrders.count == 1, let startOrder = vm.startOrders.first,
+        guard vm.desired.isOn, vm.startOrders.count == 1, let startOrder = vm.startOrders.first,
             startOrder.isRunning, startOrder.mustStop == nil
         else { return false }
         if transaction.isShuttingDown(startOrder.host), !vm.migratesAtShutdown { return false }
-        if let request = vm.moveTo { return request.host != startOrder.host }
+        if let request = vm.migration.request { return request.host != startOrder.host }
         return transaction.record.isInMaintenance(startOrder.host)
             || transaction.awaitsReset(startOrder.host)
                 && transaction.evidence.guest(of: vm)?.mayLeaveBeforeReset == true
@@ -93,13 +93,13 @@ extension RestartDecider {
     private func need(toMove vm: VMEntry, _ transaction: RecordTransaction) -> PlannerVM {
         var barred: [Int: HostObstacle] = [:]
         for host in pacing.barredHosts(vm.name, now: transaction.input.now) {
-            barred[host] = .recentMigrationFailure(cause: vm.failedMoves?.cause)
+            barred[host] = .recentMigrationFailure(cause: vm.migration.failed?.cause)
         }
         // A VM that has to leave does not wait for the host to which it was to return.
         let mustLeave = vm.startOrders.contains {
             transaction.record.isInMaintenance($0.host) || transaction.awaitsReset($0.host)
         }
-        let target = mustLeave && vm.moveTo?.isReturn == true ? nil : vm.moveTo?.host
+        let target = mustLeave && vm.migration.request?.isReturn == true ? nil : vm.migration.request?.host
         return transaction.migrationNeed(of: vm, to: target, barred: barred)
     }
 
@@ -122,7 +122,7 @@ extension RestartDecider {
 
     /// An operator's migration is tried once; migrations for maintenance are retried.
     private func giveUp(_ vm: VMEntry, _ ordering: Ordering, _ transaction: inout RecordTransaction) {
-        guard let request = vm.moveTo, let reason = ordering.reasons[vm.name] else { return }
+        guard let request = vm.migration.request, let reason = ordering.reasons[vm.name] else { return }
         // Keep a failed return to the rebooting host, so that `pool reboot` sees the failure.
         guard !request.isReturn || transaction.record.rebootingHost != request.host else { return }
         guard transaction.hasGivenUp(vm) || !request.isReturn && !transaction.follows(vm) else { return }
@@ -238,13 +238,13 @@ extension RestartDecider {
             ?? failure
         transaction.add(.move(vm: vm.name, .cleared(startOrder.orderID, cause)))
         let failed = FailedMoves(
-            count: (vm.failedMoves?.count ?? 0) + 1,
+            count: (vm.migration.failed?.count ?? 0) + 1,
             cause: startOrder.arrival?.failure ?? cause
         )
-        transaction.amend(vm.name) { $0.failedMoves = failed }
+        transaction.amend(vm.name) { $0.migration.failed = failed }
         let longest = transaction.record.settings.longestWaitSeconds
         pacing.moveFailed(vm.name, to: startOrder.host, longestSeconds: longest, now: transaction.input.now)
-        guard let request = vm.moveTo, !request.isReturn,
+        guard let request = vm.migration.request, !request.isReturn,
             !transaction.follows(vm) || startOrder.arrival?.cancellation != nil
         else { return }
         transaction.add(.move(vm: vm.name, .forgotten(cause.description)))
@@ -256,18 +256,19 @@ extension RecordTransaction {
     ///
     /// It never gives up during the verification of a fence agent, which no operator watches.
     func hasGivenUp(_ vm: VMEntry) -> Bool {
-        guard let failed = vm.failedMoves, let host = vm.startOrders.first?.host else { return false }
+        guard let failed = vm.migration.failed, let host = vm.startOrders.first?.host else { return false }
         return failed.count >= FailedMoves.limit && record.maintenance(of: host)?.staysMember != true
     }
 
     fileprivate mutating func end(_ entry: Maintenance, returnsVMs: Bool) {
-        for vm in record.vms where vm.movedFrom == entry.host {
+        for vm in record.vms where vm.migration.movedFrom == entry.host {
             // Only a VM with an order migrates back; a VM that waits for a start prefers its former host.
             let returns =
-                returnsVMs && vm.moveTo == nil && vm.startOrders.last.map { $0.host != entry.host } == true
+                returnsVMs && vm.migration.request == nil
+                && vm.startOrders.last.map { $0.host != entry.host } == true
             amend(vm.name) {
-                $0.movedFrom = nil
-                if returns { $0.moveTo = MoveRequest(host: entry.host, isReturn: true) }
+                $0.migration.movedFrom = nil
+                if returns { $0.migration.request = MoveRequest(host: entry.host, isReturn: true) }
             }
         }
         add(.returned(host: entry.host))
@@ -278,7 +279,7 @@ extension RecordTransaction {
         (record.maintenance ?? []).filter { $0.restarts && !$0.isOver }.flatMap { entry in
             let vms = record.vms(toLeave: entry.host).filter { $0.startOrders.count == 1 }
             let stuck = vms.filter {
-                ordering.reasons[$0.name] != nil || $0.failedMoves != nil
+                ordering.reasons[$0.name] != nil || $0.migration.failed != nil
                     || $0.startOrders[0].mustStop == true
             }
             let names = Set(stuck.flatMap { fitness.rules.group(of: $0.name) })

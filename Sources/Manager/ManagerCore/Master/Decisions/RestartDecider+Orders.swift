@@ -36,7 +36,7 @@ extension RestartDecider {
         }
         let held = waiting.filter { pacing.mustWait($0.name, now: now) }
         for vm in held {
-            ordering.reasons[vm.name] = .backOff(failures: vm.failures)
+            ordering.reasons[vm.name] = .backOff(failures: vm.health.failures)
             if vm.spec.priority == .restart { ordering.expected.append(need(of: vm, transaction)) }
         }
         var ready = waiting.filter { !pacing.mustWait($0.name, now: now) }
@@ -73,7 +73,9 @@ extension RestartDecider {
 
     /// In a new view, the host that the operator has named may only be late with its report.
     private func awaitsNamedHost(_ vm: VMEntry, _ transaction: RecordTransaction) -> Bool {
-        guard let host = vm.homeHost, vm.release?.cause ?? .requested == .requested else { return false }
+        guard let host = vm.desired.homeHost, vm.release?.cause ?? .requested == .requested else {
+            return false
+        }
         let input = transaction.input
         return isViewNew(at: input.now) && !input.isForecast && input.liveset.members[host] != nil
             && transaction.evidence.hasShownEpoch(host) == nil
@@ -88,7 +90,7 @@ extension RestartDecider {
     ) {
         let now = transaction.input.now
         var blocker: WaitReason?
-        let ranks = Set(transaction.record.vms.filter(\.isWantedOn).map(\.rank)).sorted()
+        let ranks = Set(transaction.record.vms.filter(\.desired.isOn).map(\.rank)).sorted()
         for rank in ranks {
             for vm in ready where vm.rank == rank {
                 guard let place = plan.placements[vm.name] else { continue }
@@ -110,7 +112,7 @@ extension RestartDecider {
         _ transaction: RecordTransaction,
         _ now: MonotonicInstant
     ) -> WaitReason? {
-        for vm in transaction.record.vms where vm.rank == rank && vm.isWantedOn {
+        for vm in transaction.record.vms where vm.rank == rank && vm.desired.isOn {
             func wait(for phase: WaitReason.Phase) -> WaitReason {
                 let order = rank.isBestEffort ? nil : vm.spec.order
                 return .earlierGroup(
@@ -160,15 +162,15 @@ extension RestartDecider {
         let isFree = !transaction.record.prefersHosts(vm.name)
         var preferred: Int?
         switch vm.release?.cause {
-        case nil, .requested: preferred = vm.homeHost ?? (isFree ? vm.home?.host : nil)
+        case nil, .requested: preferred = vm.desired.homeHost ?? (isFree ? vm.ownership.home?.host : nil)
         case .crashed, .found:
-            preferred = isFree || vm.search != nil ? vm.release?.host : nil
+            preferred = isFree || vm.preconditions.search != nil ? vm.release?.host : nil
         // Prefer the same host: it may have voided the order only by giving up its gate for this VM.
         case .moved, .orderVoid: preferred = vm.release?.host
         case .hostLost, .failedStart: preferred = nil
         }
         // Avoid the last host after repeated deaths: only another host shows whether the VM is at fault.
-        guard vm.search == nil, let last = vm.release?.host,
+        guard vm.preconditions.search == nil, let last = vm.release?.host,
             vm.release?.cause == .hostLost && vm.isSuspect
                 || vm.release?.cause == .crashed && transaction.keepsDying(vm, on: last)
         else { return transaction.need(of: vm, preferred: preferred, barred: barred) }

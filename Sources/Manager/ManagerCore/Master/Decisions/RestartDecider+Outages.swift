@@ -17,10 +17,11 @@ extension RestartDecider {
                 stopped.insert(request.vm)
             }
             guard case .release(let name, let orderID, let release, let kind, _) = change else { continue }
-            if release.cause == .requested, transaction.record.vm(name)?.isWantedOn == false {
+            if release.cause == .requested, transaction.record.vm(name)?.desired.isOn == false {
                 stopped.insert(name)
             }
-            guard let former = input.record.vm(name), former.isWantedOn, let vm = transaction.record.vm(name),
+            guard let former = input.record.vm(name), former.desired.isOn,
+                let vm = transaction.record.vm(name),
                 let order = former.startOrders.first(where: { $0.orderID == orderID }),
                 order.isRunning || order.arrival?.stage == .freed,
                 !vm.startOrders.contains(where: { $0.isRunning && !vm.hasMovedOn(from: $0.host) })
@@ -63,7 +64,7 @@ extension RecordTransaction {
     private mutating func take(_ stall: GuestStall, on host: Int) {
         guard let vm = record.vm(uuid: stall.uuid), let former = input.record.vm(uuid: stall.uuid),
             stall.ended != nil
-                || former.isWantedOn && former.startOrders.contains(where: { $0.orderID == stall.orderID })
+                || former.desired.isOn && former.startOrders.contains(where: { $0.orderID == stall.orderID })
         else { return }
         // While the host still reports the crash, the release of its order begins the outage.
         let isReported = evidence.report(of: host)?.result(of: stall.orderID) != nil
@@ -100,8 +101,8 @@ extension RecordTransaction {
             for change in input.reports[row]?.homes?.changes ?? [] {
                 guard case .arrival(_, _, let sources) = change.kind, sources.isCold == true,
                     !input.record.hasTaken(change, of: row), let vm = record.vm(uuid: change.uuid),
-                    let former = input.record.vm(uuid: change.uuid), former.isWantedOn,
-                    former.wantedSince == vm.wantedSince,
+                    let former = input.record.vm(uuid: change.uuid), former.desired.isOn,
+                    former.desired.since == vm.desired.since,
                     let order = former.startOrders.first(where: \.isRunning),
                     evidence.deathProof(of: order, on: former) != nil
                 else { continue }
@@ -163,7 +164,7 @@ extension RecordTransaction {
         let result = evidence.report(of: order.host)?.result(of: order.orderID)
         let isShutDown = result?.outcome == .shutDown
         guard
-            kind == .ended && (vm.isWantedOn || !isShutDown) || kind == .failed
+            kind == .ended && (vm.desired.isOn || !isShutDown) || kind == .failed
                 || kind == .stopped && release.cause == .moved
         else { return nil }
         let cause: VMOutage.Cause =

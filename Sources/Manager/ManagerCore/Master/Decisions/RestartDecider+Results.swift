@@ -82,8 +82,8 @@ extension RestartDecider {
         transaction.suspect(vm, lost: startOrder)
         if let hold = transaction.hold(forLost: startOrder) {
             transaction.amend(vm.name, "it is not restarted without the operator: \(hold)") {
-                $0.holds.add(hold)
-                $0.unreportedOrder = startOrder
+                $0.preconditions.holds.add(hold)
+                $0.preconditions.unreportedOrder = startOrder
             }
         }
         guard vm.spec.priority == .unprotected || transaction.input.mutation.protectedLeftOff,
@@ -97,7 +97,7 @@ extension RestartDecider {
 
     /// Marks the VM as off, unless another host already runs it.
     private func leaveOff(_ vm: VMEntry, _ text: String, _ transaction: inout RecordTransaction) {
-        guard vm.isWantedOn, transaction.evidence.hosts(running: vm).isEmpty else { return }
+        guard vm.desired.isOn, transaction.evidence.hosts(running: vm).isEmpty else { return }
         transaction.add(.leaveOff(vm: vm.name, text: text))
     }
 
@@ -115,8 +115,8 @@ extension RestartDecider {
         let isAskedAgain = startOrder.askedAgainAt.map { transaction.input.wallSeconds - $0 < 10 } == true
         switch result.outcome {
         case .failed:
-            if let hold = result.hold { transaction.amend(vm.name) { $0.holds.add(hold) } }
-            let failures = vm.failures + 1
+            if let hold = result.hold { transaction.amend(vm.name) { $0.preconditions.holds.add(hold) } }
+            let failures = vm.health.failures + 1
             // The certificate that allowed this start allows the next one, and is kept with it.
             let release = OrderRelease(
                 cause: .failedStart,
@@ -166,7 +166,7 @@ extension RestartDecider {
         _ transaction: inout RecordTransaction
     ) {
         let isQuick = result.ranSeconds < Int64(transaction.record.settings.stableRunSeconds)
-        let failures = isQuick ? vm.failures + 1 : 0
+        let failures = isQuick ? vm.health.failures + 1 : 0
         let isShutDown = result.outcome == .shutDown && !transaction.isShuttingDown(startOrder.host)
         let host = transaction.name(startOrder.host)
         let release = OrderRelease(
@@ -182,7 +182,7 @@ extension RestartDecider {
         let wallSeconds = transaction.input.wallSeconds
         if result.mark == .heartbeat {
             transaction.amend(vm.name) {
-                $0.heartbeatRestarts = $0.heartbeatRestarts(before: wallSeconds) + [wallSeconds]
+                $0.health.heartbeatRestarts = $0.heartbeatRestarts(before: wallSeconds) + [wallSeconds]
             }
         }
         if vm.spec.priority == .unprotected {
@@ -204,7 +204,7 @@ extension RestartDecider {
         _ transaction: inout RecordTransaction
     ) {
         // A guest with an order was stopped by an operator and stays off, unless the record is a backup's.
-        guard !vm.isWantedOn, guest.isExecuting, guest.state != .stopping,
+        guard !vm.desired.isOn, guest.isExecuting, guest.state != .stopping,
             guest.orderID == nil || transaction.record.restoredIn != nil
         else { return }
         let text = "it runs on \(transaction.name(host)), as somebody started it there: it is on from now on"
@@ -226,7 +226,7 @@ extension RestartDecider {
                 startOrder.orderID,
                 release,
                 startOrder.isRunning ? .ended : .lapsed,
-                failures: vm.failures
+                failures: vm.health.failures
             )
         )
     }

@@ -40,7 +40,7 @@ extension RestartDecider {
                 else { continue }
                 transaction.amend(vm.name) {
                     $0.startOrders[0].mustStop = true
-                    $0.moveTo = nil
+                    $0.migration.request = nil
                 }
             }
         }
@@ -51,14 +51,14 @@ extension RestartDecider {
         for entry in transaction.record.maintenance ?? []
         where entry.restarts && !entry.isOver && transaction.hasHeardAllMembers {
             let vms = transaction.record.vms(toLeave: entry.host)
-            guard vms.contains(where: { ordering.reasons[$0.name] != nil || $0.failedMoves != nil }),
+            guard vms.contains(where: { ordering.reasons[$0.name] != nil || $0.migration.failed != nil }),
                 vms.allSatisfy({ $0.startOrders.count == 1 })
             else { continue }
             for step in Evacuation(of: entry.host, transaction, restarts: true).steps
             where step.isRestart && step.target != nil {
                 transaction.amend(step.vm) {
                     $0.startOrders[0].mustStop = true
-                    $0.moveTo = nil
+                    $0.migration.request = nil
                 }
             }
         }
@@ -83,10 +83,10 @@ extension RestartDecider {
             entry.poolShutdown?.isOverdue = true
             transaction.add(.maintenance(entry))
         }
-        let running = record.vms.filter { $0.isWantedOn && !transaction.places(of: $0.name).isEmpty }
+        let running = record.vms.filter { $0.desired.isOn && !transaction.places(of: $0.name).isEmpty }
         let waiting = running.filter { $0.startOrders[0].mustStop == nil }
         guard let next = waiting.map(\.rank).max() else { return }
-        let share = limit / Set(record.vms.filter(\.isWantedOn).map(\.rank)).count
+        let share = limit / Set(record.vms.filter(\.desired.isOn).map(\.rank)).count
         let count = Set(waiting.map(\.rank)).count
         guard left <= count * share || !running.contains(where: { $0.rank > next }) else { return }
         // Leave five seconds for a killed guest to end, and for its host to report that.
@@ -162,7 +162,7 @@ extension VMEntry {
     var migratesAtShutdown: Bool { (spec.policy?.onHostShutdown ?? .migrate) == .migrate }
 
     mutating func cancelMove(_ reason: MigrationFailure) {
-        moveTo = nil
+        migration.request = nil
         for index in startOrders.indices where startOrders[index].arrival?.cancellation == nil {
             startOrders[index].arrival?.cancellation = reason
         }

@@ -6,15 +6,15 @@ import PoolModel
 // A VM can crash its host, and a host can keep killing a VM (decision 0290).
 extension VMEntry {
     /// The VM's last two runs, or more, have ended with an unexplained death of their host.
-    var isSuspect: Bool { suspicion?.hosts.count ?? 0 > 1 }
+    var isSuspect: Bool { health.suspicion?.hosts.count ?? 0 > 1 }
 
     /// How long the next suspect waits after this one's start, in seconds; nil unless it is a suspect.
     var probationSeconds: Int? {
-        suspicion.flatMap { isSuspect ? Int(min($0.seconds + 10, 60)) : nil }
+        health.suspicion.flatMap { isSuspect ? Int(min($0.seconds + 10, 60)) : nil }
     }
 
     /// Whether two different hosts have died under the VM; a host that dies twice may be at fault itself.
-    fileprivate var startsAlone: Bool { Set(suspicion?.hosts ?? []).count > 1 }
+    fileprivate var startsAlone: Bool { Set(health.suspicion?.hosts ?? []).count > 1 }
 }
 
 extension RecordTransaction {
@@ -27,36 +27,36 @@ extension RecordTransaction {
             let lived = vm.startOrders.first.map {
                 (lastBeat(of: $0.host, life: $0.number) ?? 0) - $0.wallSeconds
             }
-            if !vm.isWantedOn || lived ?? 0 > window { amend(vm.name) { $0.suspicion = nil } }
+            if !vm.desired.isOn || lived ?? 0 > window { amend(vm.name) { $0.health.suspicion = nil } }
         }
     }
 
     /// Counts a host's death against a VM that it ran, and holds the VM at the third in a row.
     mutating func suspect(_ vm: VMEntry, lost order: StartOrder) {
         guard window > 0, let diedAt = unexplainedDeath(of: order) else {
-            return amend(vm.name) { $0.suspicion = nil }
+            return amend(vm.name) { $0.health.suspicion = nil }
         }
         // Do not blame the VM if its order came after the host's death.
         guard order.wallSeconds <= diedAt else { return }
         let (host, seconds) = (name(order.host), diedAt - order.wallSeconds)
         let isRestart = ![.moved, .found].contains(order.cause)
-        let earlier = seconds <= window && isRestart ? vm.suspicion?.hosts ?? [] : []
+        let earlier = seconds <= window && isRestart ? vm.health.suspicion?.hosts ?? [] : []
         guard earlier.count >= 2, likeliestSuspect(on: order.host, diedAt: diedAt) == vm.name else {
             return amend(vm.name) {
-                $0.suspicion = VMEntry.Suspicion(hosts: earlier.suffix(1) + [host], seconds: seconds)
+                $0.health.suspicion = VMEntry.Suspicion(hosts: earlier.suffix(1) + [host], seconds: seconds)
             }
         }
         let hold = Hold.crashesHosts(hosts: earlier + [host])
         amend(vm.name, "it is not restarted without the operator: \(hold)") {
-            $0.holds.add(hold)
-            $0.suspicion = nil
+            $0.preconditions.holds.add(hold)
+            $0.health.suspicion = nil
         }
     }
 
     /// The suspect whose run time before this death is closest to its run time before the previous death.
     private func likeliestSuspect(on host: Int, diedAt: Int64) -> String? {
         let suspects = input.record.vms.compactMap { vm -> (misfit: Int64, vm: VMEntry)? in
-            guard let former = vm.suspicion, vm.isSuspect, let order = vm.startOrders.first,
+            guard let former = vm.health.suspicion, vm.isSuspect, let order = vm.startOrders.first,
                 order.host == host, order.wallSeconds <= diedAt
             else { return nil }
             return (abs(diedAt - order.wallSeconds - former.seconds), vm)

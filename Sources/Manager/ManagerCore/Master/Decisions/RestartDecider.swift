@@ -200,7 +200,7 @@ package struct RestartDecider: Sendable {
                     continue
                 }
                 // Leave an emulator that may only serve disks alone, unless a forced stop is asked for now.
-                let isForced = vm.isStopForced && vm.wantedSince == transaction.record.version
+                let isForced = vm.desired.isStopForced && vm.desired.since == transaction.record.version
                 if guest.mayOnlyServeDisks(of: vm), !isForced { continue }
                 transaction.adoptDefinition(of: vm, guest, on: host)
                 let orderID = guest.orderID ?? transaction.record.takeOrderID()

@@ -72,14 +72,14 @@ extension SavedPool.VM {
         )
         let startOrder = entry.startOrders.first
         let guest = evidence.guest(of: entry)
-        let migrationBlocker = entry.holds.reason ?? fitness.tie(of: entry)?.description
+        let migrationBlocker = entry.preconditions.holds.reason ?? fitness.tie(of: entry)?.description
         self.init(
             id: entry.name,
             memoryBytes: entry.spec.memoryMiB << 20,
             overheadBytes: (entry.needs?.overheadMiB ?? 0) << 20,
             residentOn: startOrder.map { liveset.name($0.host) },
             haRestartPriority: entry.spec.priority,
-            haAlwaysRun: entry.isWantedOn,
+            haAlwaysRun: entry.desired.isOn,
             agile: migrationBlocker == nil,
             agileObstacle: migrationBlocker,
             order: entry.spec.order,
@@ -88,7 +88,7 @@ extension SavedPool.VM {
             storages: [],
             networks: []
         )
-        guard entry.isWantedOn else {
+        guard entry.desired.isOn else {
             migrationObstacle = startOrder.map { _ in "it is being stopped" }
             return
         }

@@ -106,7 +106,7 @@ struct Evidence {
         }
         if mutation.pendingOrderLapses, report.seen < startOrder.issued { return .lapsed }
         if startOrder.orderID.epoch < liveset.epoch, !mutation.voidOrderKept { return .lapsed }
-        if !vm.isWantedOn && report.seen >= vm.wantedSince { return .withdrawn }
+        if !vm.desired.isOn && report.seen >= vm.desired.since { return .withdrawn }
         if let reason = report.waiting[vm.name] { return .pending(.startDelayed(host: name, error: reason)) }
         return .pending(.ordered(host: name, hasRead: report.seen >= startOrder.issued))
     }
@@ -185,5 +185,5 @@ struct Evidence {
 
 extension RunningGuest {
     /// Paused without an order while `vm` is off: libvirt starts such an emulator to work on the disks.
-    func mayOnlyServeDisks(of vm: VMEntry) -> Bool { orderID == nil && state == .paused && !vm.isWantedOn }
+    func mayOnlyServeDisks(of vm: VMEntry) -> Bool { orderID == nil && state == .paused && !vm.desired.isOn }
 }

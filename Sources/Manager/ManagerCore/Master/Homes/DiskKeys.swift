@@ -10,8 +10,8 @@ struct DiskKeys {
 
     func key(_ name: String, of vm: VMEntry) -> DiskKey {
         var key = key(name, on: vm.place)
-        if key.file == nil, let file = vm.diskHomes?.files[name],
-            file.localDevice == nil || vm.diskHomes?.host == key.host
+        if key.file == nil, let file = vm.storage.homes?.files[name],
+            file.localDevice == nil || vm.storage.homes?.host == key.host
         {
             key.file = file
         }
@@ -21,7 +21,7 @@ struct DiskKeys {
 
 extension VMEntry {
     /// The host on which the paths of the VM's definition apply.
-    var place: Int? { startOrders.first?.host ?? home?.host ?? homeHost }
+    var place: Int? { startOrders.first?.host ?? ownership.home?.host ?? desired.homeHost }
 }
 
 extension RecordTransaction {

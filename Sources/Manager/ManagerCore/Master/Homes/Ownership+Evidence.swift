@@ -5,25 +5,27 @@ import PoolModel
 extension Ownership {
     /// What the pool record alone says, without the uses.
     init(_ vm: VMEntry, mutation: Mutation) {
-        self.init(owner: vm.home?.host ?? vm.startOrders.first?.host, mutation: mutation)
+        self.init(owner: vm.ownership.home?.host ?? vm.startOrders.first?.host, mutation: mutation)
         hasLeft = vm.hasLeft
-        isHeld = !vm.holds.isEmpty || vm.isMovingDisks
+        isHeld = !vm.preconditions.holds.isEmpty || vm.isMovingDisks
         hasOutdatedDisk = vm.outdatedDisk != nil
-        isWantedOn = vm.isWantedOn
-        arrivalNumber = vm.handovers?.number ?? 0
-        formerHosts = Set((vm.handovers?.beats ?? [:]).keys)
+        isWantedOn = vm.desired.isOn
+        arrivalNumber = vm.ownership.handovers?.number ?? 0
+        formerHosts = Set((vm.ownership.handovers?.beats ?? [:]).keys)
     }
 }
 
 extension VMEntry {
     /// The hold for a disk that the VM has left, but that its definition still names.
-    var outdatedDisk: Hold? { holds.first { $0.ends(with: .trailCompared) } }
+    var outdatedDisk: Hold? { preconditions.holds.first { $0.ends(with: .trailCompared) } }
 
     /// The pool restarted the VM before it learnt that the lost run had left; only the operator ends this.
-    var mayRunTwice: Bool { hasLeft && handovers?.isDepartureLate == true }
+    var mayRunTwice: Bool { hasLeft && ownership.handovers?.isDepartureLate == true }
 
     /// The VM's holds, as the reason why it is not started.
-    func held(_ name: (Int) -> String) -> WaitReason { .held(holds: holds, home: home.map { name($0.host) }) }
+    func held(_ name: (Int) -> String) -> WaitReason {
+        .held(holds: preconditions.holds, home: ownership.home.map { name($0.host) })
+    }
 }
 
 extension Evidence {
@@ -33,7 +35,7 @@ extension Evidence {
     func ownership(of vm: VMEntry, in record: PoolRecord, asking: StartOrderID? = nil) -> Ownership {
         var ownership = Ownership(vm, mutation: mutation)
         ownership.ownerLacksDefinition =
-            vm.home.flatMap { reports[$0.host] }?.homes?.missing.contains(vm.uuid) == true
+            vm.ownership.home.flatMap { reports[$0.host] }?.homes?.missing.contains(vm.uuid) == true
         for order in vm.startOrders where order.orderID != asking && mayRun(vm, by: order) {
             ownership.uses.append(Ownership.Use(.order, on: order.host))
         }
@@ -46,7 +48,9 @@ extension Evidence {
                 kinds.append(.guest)
             }
             // A forced start ignores the VM's own uses on a non-member, but not those by other domains.
-            if vm.overrides?.trustsRecord == true, homes.mode == .outside, !liveset.liveset.contains(host) {
+            if vm.preconditions.overrides?.trustsRecord == true, homes.mode == .outside,
+                !liveset.liveset.contains(host)
+            {
                 kinds.removeAll { $0 != .claim(.rival) && $0 != .claim(.reader) }
             }
             if vm.outdates(report) { kinds.removeAll { $0 == .guest || $0 == .claim(.start) } }
@@ -71,7 +75,7 @@ extension Evidence {
             !silent.contains($0) && reports[$0]?.isReceiving(vm) == true
         }
         let isDivided = guest(of: vm)?.migration == .postCopy
-        guard let host = receiver ?? (isDivided ? vm.home?.host : nil) else { return nil }
+        guard let host = receiver ?? (isDivided ? vm.ownership.home?.host : nil) else { return nil }
         return .migratingByHand(to: liveset.name(host), isPostCopy: isDivided)
     }
 
@@ -106,14 +110,14 @@ extension Ownership.Refusal {
     func sentence(about vm: VMEntry, on own: String, _ name: (Int) -> String) -> String {
         switch self {
         case .notOwner:
-            guard let home = vm.home?.host ?? vm.startOrders.first?.host else {
+            guard let home = vm.ownership.home?.host ?? vm.startOrders.first?.host else {
                 return
                     "the pool has not chosen a home for '\(vm.name)' yet; start it with 'holdfast vm start'"
             }
             return "the home of '\(vm.name)' is \(name(home)), and this host's definition may be out of date;"
                 + " start it on \(name(home)), or with 'holdfast vm start --host \(own)'"
         case .mayRunAnywhere, .held:
-            if vm.holds.isEmpty, let reason = vm.diskMoveObstacle {
+            if vm.preconditions.holds.isEmpty, let reason = vm.diskMoveObstacle {
                 return "'\(vm.name)' is not started: \(reason)"
             }
             return "'\(vm.name)' \(vm.held(name))"

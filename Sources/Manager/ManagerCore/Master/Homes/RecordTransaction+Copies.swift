@@ -8,17 +8,19 @@ extension RecordTransaction {
     mutating func followCopies() {
         let uuids = Set(input.reports.values.flatMap { ($0.homes?.otherDisks ?? [:]).keys })
         for vm in record.vms
-        where uuids.contains(vm.uuid) || vm.holds.contains(where: { $0.hostOfCopy != nil }) {
+        where uuids.contains(vm.uuid) || vm.preconditions.holds.contains(where: { $0.hostOfCopy != nil }) {
             let ownership = evidence.ownership(of: vm, in: record)
             let runs = runner(of: vm) != nil
             var next = vm
-            next.holds.removeAll { $0.hostOfCopy.map(input.liveset.hosts.contains) == false }
+            next.preconditions.holds.removeAll { $0.hostOfCopy.map(input.liveset.hosts.contains) == false }
             for row in input.liveset.rows {
                 // Skip a manager that has just started and does not know its copies yet.
                 guard let homes = input.reports[row]?.homes, homes.others != nil else { continue }
                 next.follow(homes.otherDisks?[vm.uuid], on: row, named: name(row), runs: runs, ownership)
             }
-            amend(vm.name, next.holds.filter { !vm.holds.contains($0) }.reason) { $0 = next }
+            amend(vm.name, next.preconditions.holds.filter { !vm.preconditions.holds.contains($0) }.reason) {
+                $0 = next
+            }
         }
     }
 
@@ -32,11 +34,11 @@ extension RecordTransaction {
     /// Stops waiting for the former home of a moved VM, once that host has checked and has no copy.
     mutating func followFormerHomes() {
         for vm in record.vms {
-            guard let report = vm.handovers?.formerHome.flatMap({ input.reports[$0] }),
-                report.checked >= vm.checkedFrom ?? .zero, report.homes?.others != nil,
+            guard let report = vm.ownership.handovers?.formerHome.flatMap({ input.reports[$0] }),
+                report.checked >= vm.preconditions.checkedFrom ?? .zero, report.homes?.others != nil,
                 report.copy(of: vm) == nil
             else { continue }
-            amend(vm.name) { $0.handovers?.formerHome = nil }
+            amend(vm.name) { $0.ownership.handovers?.formerHome = nil }
         }
     }
 
@@ -51,9 +53,9 @@ extension RecordTransaction {
 
     /// The hosts that may have a newer definition of a stopped VM than the pool record.
     func awaitedHosts(of vm: VMEntry) -> [Int] {
-        guard vm.home != nil, vm.overrides?.trustsRecord != true else { return [] }
+        guard vm.ownership.home != nil, vm.preconditions.overrides?.trustsRecord != true else { return [] }
         let ownership = evidence.ownership(of: vm, in: record)
-        return input.liveset.rows.filter { ownership.awaits($0) || $0 == vm.handovers?.formerHome }
+        return input.liveset.rows.filter { ownership.awaits($0) || $0 == vm.ownership.handovers?.formerHome }
     }
 
     /// The reason of a VM whose start or move waits for these hosts.
@@ -63,8 +65,10 @@ extension RecordTransaction {
 extension VMEntry {
     /// Whether this copy on `host` leaves in doubt which definition is the newest.
     func doubts(_ copy: OtherDisks, on host: Int, _ ownership: Ownership) -> Bool {
-        overrides?.trustsRecord != true
-            && ownership.doubtsCopy(isOvertaken: handovers?.overtakenCopies?[host] == copy.digest)
+        preconditions.overrides?.trustsRecord != true
+            && ownership.doubtsCopy(
+                isOvertaken: self.ownership.handovers?.overtakenCopies?[host] == copy.digest
+            )
     }
 
     fileprivate mutating func follow(
@@ -76,13 +80,14 @@ extension VMEntry {
     ) {
         let recorded = needs?.writtenDisks ?? []
         var doubt: [Hold] = []
-        if let copy, !runs, home?.host != host, Set(copy.disks) != recorded, doubts(copy, on: host, ownership)
+        if let copy, !runs, self.ownership.home?.host != host, Set(copy.disks) != recorded,
+            doubts(copy, on: host, ownership)
         {
-            handovers?.overtakenCopies?[host] = nil
+            self.ownership.handovers?.overtakenCopies?[host] = nil
             let (new, old) = (copy.disks.filter { !recorded.contains($0) }, recorded.subtracting(copy.disks))
             doubt = [.definitionInDoubt(host: name, disks: new, recorded: old.sorted())]
         }
-        holds.replace(endedBy: .copyCompared(host: name), with: doubt)
+        preconditions.holds.replace(endedBy: .copyCompared(host: name), with: doubt)
     }
 }
 
@@ -110,7 +115,7 @@ struct CopyMonitor: Sendable {
         for (host, report) in transaction.input.reports.sorted(by: { $0.key < $1.key }) {
             for (uuid, other) in (report.homes?.otherDisks ?? [:]).sorted(by: { $0.key < $1.key }) {
                 guard let vm = transaction.record.vms.first(where: { $0.uuid == uuid }),
-                    vm.handovers?.overtakenCopies?[host] != other.digest,
+                    vm.ownership.handovers?.overtakenCopies?[host] != other.digest,
                     let runner = transaction.runner(of: vm), runner.hypervisor?.isDown != true
                 else { continue }
                 let copy = Copy(uuid: uuid, host: host, digest: other.digest)

@@ -45,7 +45,9 @@ extension RecordTransaction {
             guard let row = vm.boundHost, !input.liveset.hasHost(row),
                 !input.liveset.rows.contains(where: { fitness.binding(of: vm, on: $0) == nil })
             else { continue }
-            amend(vm.name, Hold.boundHostRemoved.description) { $0.holds.add(.boundHostRemoved) }
+            amend(vm.name, Hold.boundHostRemoved.description) {
+                $0.preconditions.holds.add(.boundHostRemoved)
+            }
         }
     }
 }

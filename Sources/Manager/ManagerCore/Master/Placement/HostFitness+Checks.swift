@@ -45,7 +45,8 @@ extension HostFitness {
     /// Whether `host` exchanges frames on each of the VM's segments with the host that has or had the VM.
     private func probeResult(of vm: VMEntry, on host: Int) -> CheckResult {
         guard let segments = vm.needs?.probedSegments, !segments.isEmpty, !mutation.probesIgnored,
-            let source = vm.startOrders.first?.host ?? vm.release?.host ?? vm.home?.host, source != host,
+            let source = vm.startOrders.first?.host ?? vm.release?.host ?? vm.ownership.home?.host,
+            source != host,
             standbys.indices.contains(source)
         else { return .passed }
         let result = segments.reduce(CheckResult.passed) { $0.and(reach($1, from: source, to: host)) }

@@ -54,7 +54,7 @@ extension RecordTransaction {
         }
         // A check can be wrong. If no host without a failure can take the VM, its start is tried anyway.
         let usable = ranks.filter { host, _ in
-            unusedMiB(host) >= vm.spec.memoryMiB && (own[host] == nil || vm.failures < 2)
+            unusedMiB(host) >= vm.spec.memoryMiB && (own[host] == nil || vm.health.failures < 2)
                 && fitness.conflict(of: vm, on: host, places) == nil
         }
         let triesAnyway =
@@ -63,7 +63,7 @@ extension RecordTransaction {
         for (host, failure) in failures where !triesAnyway { need.barred[HostIndex(host)] = failure }
         let best = usable.filter { need.barred[HostIndex($0.key)] == nil }.values.min() ?? 0
         // Hosts with worse checks come last, unless the operator has named one.
-        for (host, rank) in ranks where rank > best && (preferred != host || vm.homeHost != host) {
+        for (host, rank) in ranks where rank > best && (preferred != host || vm.desired.homeHost != host) {
             need.avoided.insert(HostIndex(host))
         }
         return need

@@ -74,11 +74,11 @@ extension RecordTransaction {
             return "'\(vm.name)' is not started: \(reason)"
         }
         // Refuse now: a template that waited for its clones would take their disk at the next failover.
-        if !vm.isWantedOn, overrides?.trustsRecord != true,
+        if !vm.desired.isOn, overrides?.trustsRecord != true,
             let clash = DefinitionRules.clash(
                 vm.needs,
                 on: vm.place,
-                with: record.vms.filter(\.isWantedOn),
+                with: record.vms.filter(\.desired.isOn),
                 keys
             )
         {
@@ -86,8 +86,9 @@ extension RecordTransaction {
         }
         guard let host, vm.startOrders.isEmpty else { return nil }
         var named = vm
-        named.homeHost = vm.boundHost == nil || overrides?.trustsRecord == true ? host : vm.homeHost
-        named.overrides = overrides
+        named.desired.homeHost =
+            vm.boundHost == nil || overrides?.trustsRecord == true ? host : vm.desired.homeHost
+        named.preconditions.overrides = overrides
         if let reason = fitness.binding(of: named, on: host) {
             return
                 "\(name(host)) \(reason); --force binds '\(vm.name)' to \(name(host)), with that host's devices"

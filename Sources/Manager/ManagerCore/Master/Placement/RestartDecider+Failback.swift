@@ -29,7 +29,7 @@ extension RestartDecider {
         failback.lookedAt = now
         guard transaction.hasHeardAllMembers,
             !record.vms.contains(where: {
-                $0.moveTo?.isReturn == false && !$0.startOrders.isEmpty
+                $0.migration.request?.isReturn == false && !$0.startOrders.isEmpty
                     || $0.startOrders.contains { !$0.isRunning }
             })
         else { return failback.isWaiting = true }
@@ -40,10 +40,10 @@ extension RestartDecider {
             silent: transaction.input.silent
         )
         failback.isWaiting = false
-        for (index, vm) in record.vms.enumerated() where vm.failedMoves != nil {
+        for (index, vm) in record.vms.enumerated() where vm.migration.failed != nil {
             let waits = !pacing.barredHosts(vm.name, now: now).isEmpty
             if waits || transaction.hasGivenUp(vm) {
-                pool.vms[index].migrationObstacle = vm.failedMoves?.cause.description
+                pool.vms[index].migrationObstacle = vm.migration.failed?.cause.description
             }
             if waits { failback.isWaiting = true }
         }
@@ -60,7 +60,7 @@ extension RestartDecider {
         guard now - since >= FailbackSchedule.settling else { return }
         for name in move.vms {
             transaction.amend(name, "the pool migrates it to \(move.host): \(move.reason)") {
-                $0.moveTo = MoveRequest(host: host)
+                $0.migration.request = MoveRequest(host: host)
             }
         }
     }

@@ -13,20 +13,20 @@ extension MoveDisksRequest: MasterRequest {
     private func obstacle(_ vm: VMEntry, _ transaction: RecordTransaction) -> String? {
         let liveset = transaction.input.liveset
         if let reason = vm.diskMoveObstacle { return reason.description }
-        if let last = vm.diskMove, last.stage != .ended, !last.copies.isEmpty,
+        if let last = vm.storage.move, last.stage != .ended, !last.copies.isEmpty,
             liveset.members[last.host] != nil
         {
             return "\(transaction.name(last.host)) has not finished their last move; try again"
         }
-        guard vm.holds.isEmpty else { return "it \(vm.held(transaction.name))" }
+        guard vm.preconditions.holds.isEmpty else { return "it \(vm.held(transaction.name))" }
         guard !vm.hookProvidesDisks else { return "a hook provides them" }
         let isSteady =
-            vm.isWantedOn
+            vm.desired.isOn
             ? vm.startOrders.map(\.isRunning) == [true] && !vm.isMoving
             : vm.startOrders.isEmpty
                 && transaction.evidence.ownership(of: vm, in: transaction.record).uses.isEmpty
         guard isSteady else { return "it must run or be off, and it \(transaction.message(about: vm))" }
-        guard let host = vm.startOrders.first?.host ?? vm.home?.host, liveset.members[host] != nil,
+        guard let host = vm.startOrders.first?.host ?? vm.ownership.home?.host, liveset.members[host] != nil,
             transaction.isActive
         else { return "its host does not take part in the pool now; see 'holdfast status'" }
         guard let partner = target.layout?.partner else { return nil }
@@ -47,16 +47,16 @@ extension MoveDisksRequest: MasterRequest {
         }
         record.update(name) { vm in
             let order = vm.startOrders.first
-            guard let host = order?.host ?? vm.home?.host else { return }
-            vm.diskMove = DiskMove(self, uuid: vm.uuid, host: host, order: order?.orderID.number)
+            guard let host = order?.host ?? vm.ownership.home?.host else { return }
+            vm.storage.move = DiskMove(self, uuid: vm.uuid, host: host, order: order?.orderID.number)
             let own = (settled ?? []).map(\.path).filter { vm.needs?.disks?[$0] != nil }
-            vm.diskMove?.settledDisks = own
+            vm.storage.move?.settledDisks = own
         }
     }
 
     func progress(_ transaction: RecordTransaction) -> RequestProgress {
-        guard let vm = transaction.record.vms.first(where: { $0.diskMove?.request.id == id }),
-            let move = vm.diskMove
+        guard let vm = transaction.record.vms.first(where: { $0.storage.move?.request.id == id }),
+            let move = vm.storage.move
         else {
             return RequestProgress(
                 .failed,
@@ -85,7 +85,7 @@ extension CancelDiskMoveRequest: MasterRequest {
     var words: String { "cancel the move of its disks" }
 
     func refusal(_ transaction: RecordTransaction) -> String? {
-        guard let move = transaction.record.vm(name)?.diskMove, move.isOpen else {
+        guard let move = transaction.record.vm(name)?.storage.move, move.isOpen else {
             return "no disk of '\(name)' is being moved"
         }
         let isSafe =
@@ -97,6 +97,6 @@ extension CancelDiskMoveRequest: MasterRequest {
     func acceptance(_ transaction: RecordTransaction) -> String { "the move of its disks is cancelled" }
 
     func apply(to record: inout PoolRecord, by asker: String, wallSeconds: Int64) {
-        record.update(name) { $0.diskMove?.fail(.cancelled(by: asker)) }
+        record.update(name) { $0.storage.move?.fail(.cancelled(by: asker)) }
     }
 }

@@ -83,7 +83,7 @@ extension MaintenanceRequest: MasterRequest {
     }
 
     func apply(to record: inout PoolRecord, by name: String, wallSeconds: Int64) {
-        for vm in record.vms(toLeave: host) { record.update(vm.name) { $0.failedMoves = nil } }
+        for vm in record.vms(toLeave: host) { record.update(vm.name) { $0.migration.failed = nil } }
         if endingBoot != nil, record.maintenance(of: host)?.isOver == false {
             return record.updateMaintenance(of: host) { entry in
                 if entry.lastBoot == nil { entry.outlastsBoot = true }
@@ -133,14 +133,14 @@ extension MaintenanceRequest: MasterRequest {
             return RequestProgress(.working, "\(name) has booted, and the pool waits: \(reason)")
         }
         let away = transaction.record.vms.filter { vm in
-            vm.moveTo == MoveRequest(host: host, isReturn: true)
+            vm.migration.request == MoveRequest(host: host, isReturn: true)
                 && transaction.migrationBlocker(of: vm) == nil
                 || vm.startOrders.contains { $0.host == host && !$0.isRunning }
         }
         if let vm = away.first(where: transaction.hasGivenUp) {
             return RequestProgress(
                 .failed,
-                "\(vm.name) does not return to \(name): \(vm.failedMoves?.cause.description ?? "")"
+                "\(vm.name) does not return to \(name): \(vm.migration.failed?.cause.description ?? "")"
             )
         }
         return away.first.map {
@@ -175,7 +175,7 @@ extension MaintenanceRequest: MasterRequest {
             return RequestProgress(.failed, text)
         }
         let moved = transaction.record.vms.count {
-            $0.movedFrom == host && !$0.startOrders.contains { $0.host == host }
+            $0.migration.movedFrom == host && !$0.startOrders.contains { $0.host == host }
         }
         let total = moved + report.steps.count
         let remarks = report.steps.isEmpty ? ["leaving the pool"] : report.steps.compactMap(\.remark)
@@ -188,7 +188,7 @@ extension RecordTransaction {
     /// Why a member is not healthy, as a sentence about it; nil if it is.
     fileprivate func ailment(of host: Int) -> String? {
         let facts = input.reports[host]?.facts
-        let lacked = record.vms.lazy.filter { $0.moveTo?.host == host }.compactMap {
+        let lacked = record.vms.lazy.filter { $0.migration.request?.host == host }.compactMap {
             fitness.obstacle($0, on: host)
         }
         // Count only members as unheard; the next step finds another host's failure.

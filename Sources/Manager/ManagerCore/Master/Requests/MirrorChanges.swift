@@ -39,7 +39,7 @@ extension GrowMirrorRequest: MasterRequest {
         guard mirror.stage != .ready else {
             return RequestProgress(.done, "\(mirror.device) has grown; now grow its file system in the guest")
         }
-        return transaction.record.user(of: mirror)?.isWantedOn == true
+        return transaction.record.user(of: mirror)?.desired.isOn == true
             ? RequestProgress(.stalled, transaction.refusal(ofStage: mirror) ?? "telling the guest")
             : RequestProgress(.done, "\(mirror.device) gets its new size when the VM next runs")
     }

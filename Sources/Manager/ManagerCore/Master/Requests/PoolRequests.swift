@@ -54,7 +54,7 @@ extension PoolSettingsChange: MasterRequest {
         record.settings = (try? record.settings.applying(self)) ?? record.settings
         for name in (rules ?? []).filter({ $0.kind == .hosts }).flatMap(\.vms) {
             // The rule replaces the host that was chosen for the next start.
-            record.update(name) { if $0.agileObstacle == nil { $0.homeHost = nil } }
+            record.update(name) { if $0.agileObstacle == nil { $0.desired.homeHost = nil } }
         }
     }
 }
@@ -152,7 +152,7 @@ extension PoolShutdownRequest: MasterRequest {
         if let reason = PoolShutdownRequest(nil).refusal(transaction) {
             return RequestProgress(.failed, reason)
         }
-        let wanted = transaction.record.vms.filter { $0.isWantedOn || !$0.startOrders.isEmpty }
+        let wanted = transaction.record.vms.filter { $0.desired.isOn || !$0.startOrders.isEmpty }
         let running = wanted.filter { !$0.startOrders.isEmpty }.map(\.name)
         guard running.isEmpty else {
             let text = "still running: \(running.joined(separator: ", "))"

@@ -40,16 +40,16 @@ extension Registration: MasterRequest {
 
     func apply(to record: inout PoolRecord, by _: String, wallSeconds: Int64) {
         var entry = VMEntry(self)
-        entry.firmwareSerials = firmwareSerials
-        entry.holds = holds
-        entry.diskTrail = diskTrail
+        entry.storage.firmwareSerials = firmwareSerials
+        entry.preconditions.holds = holds
+        entry.storage.trail = diskTrail
         // Search all hosts before the first start, because somebody else may have started the VM.
-        entry.search = .everyHost
-        entry.checkedFrom = record.version
+        entry.preconditions.search = .everyHost
+        entry.preconditions.checkedFrom = record.version
         entry.recordedSince = wallSeconds
-        entry.homeHost = host
-        entry.isWantedOn = isStarted
-        entry.wantedSince = record.version
+        entry.desired.homeHost = host
+        entry.desired.isOn = isStarted
+        entry.desired.since = record.version
         record.add(entry, definition: definition)
     }
 }
@@ -71,7 +71,7 @@ extension VMSettingsChange: MasterRequest {
     }
 
     func addsLoad(to record: PoolRecord) -> Bool {
-        guard let entry = record.vm(name), entry.isWantedOn else { return false }
+        guard let entry = record.vm(name), entry.desired.isOn else { return false }
         let (old, new) = (entry.spec, (try? entry.spec.applying(settings)) ?? entry.spec)
         return new.priority == .restart && old.priority != .restart
             || new.memoryMiB > old.memoryMiB
@@ -95,14 +95,14 @@ extension StartRequest: MasterRequest {
             ?? transaction.record.vm(name).flatMap { transaction.refusal(toStart: $0, on: host, overrides) }
     }
 
-    func addsLoad(to record: PoolRecord) -> Bool { record.vm(name)?.isWantedOn == false }
+    func addsLoad(to record: PoolRecord) -> Bool { record.vm(name)?.desired.isOn == false }
 
     func acceptance(_ transaction: RecordTransaction) -> String {
         guard let entry = transaction.record.vm(name), let order = entry.startOrders.first else {
             return transaction.startOutlook
         }
         let place = transaction.name(order.host)
-        guard entry.isWantedOn else {
+        guard entry.desired.isOn else {
             return "it is still being stopped on \(place), and is started again after that"
         }
         let deed = order.isRunning ? "it runs on \(place) already" : "it is being started on \(place) already"
@@ -115,43 +115,44 @@ extension StartRequest: MasterRequest {
         record.update(name) { entry in
             // A named host applies to one start; the next start follows the VM's rule.
             if entry.agileObstacle != nil {
-                entry.homeHost = host ?? entry.boundHost
+                entry.desired.homeHost = host ?? entry.boundHost
             } else if host != nil || prefersHosts {
-                entry.homeHost = host
+                entry.desired.homeHost = host
             }
-            if !entry.isWantedOn { entry.release = nil }
+            if !entry.desired.isOn { entry.release = nil }
             if entry.startOrders.isEmpty {
-                entry.overrides = overrides
+                entry.preconditions.overrides = overrides
                 if let overrides { entry.endHolds(by: overrides) }
-                entry.search = entry.search ?? .answeringHosts
-                entry.checkedFrom = version
+                entry.preconditions.search = entry.preconditions.search ?? .answeringHosts
+                entry.preconditions.checkedFrom = version
                 if entry.release?.cause == .moved { entry.release?.cause = .requested }
             }
             if overrides?.trustsRecord == true {
                 // The operator confirms that the VM does not run anywhere unknown to the pool.
-                entry.holds.end(with: .found)
-                entry.handovers?.isDepartureLate = false
+                entry.preconditions.holds.end(with: .found)
+                entry.ownership.handovers?.isDepartureLate = false
             }
             // An operator's start overrides the hold that reserves memory for failover.
             if entry.spec.priority == .bestEffort { entry.release?.cause = .requested }
-            entry.isWantedOn = true
-            entry.wantedSince = version
-            entry.isStopForced = false
-            entry.failures = 0
-            entry.suspicion = nil
-            entry.holds.end(with: .started)
+            entry.desired.isOn = true
+            entry.desired.since = version
+            entry.desired.isStopForced = false
+            entry.health.failures = 0
+            entry.health.suspicion = nil
+            entry.preconditions.holds.end(with: .started)
             if !entry.startOrders.isEmpty { entry.startOrders[0].askedAgainAt = wallSeconds }
         }
     }
 
     func progress(_ transaction: RecordTransaction) -> RequestProgress {
-        guard let vm = transaction.record.vm(name), vm.isWantedOn else {
+        guard let vm = transaction.record.vm(name), vm.desired.isOn else {
             return RequestProgress(.failed, "'\(name)' was stopped, renamed or removed meanwhile")
         }
         let message = transaction.message(about: vm)
         let failure = RequestProgress(.failed, "'\(name)' does not run: \(message)")
         guard let order = vm.startOrders.first else {
-            return vm.failures > 0 || !vm.holds.isEmpty ? failure : RequestProgress(.stalled, message, of: 3)
+            return vm.health.failures > 0 || !vm.preconditions.holds.isEmpty
+                ? failure : RequestProgress(.stalled, message, of: 3)
         }
         guard case .running(let guest) = transaction.evidence.standing(of: order, on: vm),
             [.running, .leaving, .paused].contains(guest.state)
@@ -179,7 +180,7 @@ extension StopRequest: MasterRequest {
         if let entry = transaction.record.vm(name), entry.startOrders.isEmpty,
             transaction.evidence.hostOfPausedEmulator(entry) == nil
         {
-            return entry.isWantedOn ? "it does not run, and is not started any more" : "it is off already"
+            return entry.desired.isOn ? "it does not run, and is not started any more" : "it is off already"
         }
         if isForced { return "it is being stopped by force and stays off" }
         let grace = transaction.record.settings.stopGraceSeconds
@@ -188,12 +189,12 @@ extension StopRequest: MasterRequest {
 
     func apply(to record: inout PoolRecord, by _: String, wallSeconds: Int64) {
         record.update(name) { [version = record.version] entry in
-            entry.isWantedOn = false
-            entry.wantedSince = version
-            entry.isStopForced = isForced
-            entry.moveTo = nil
-            entry.movedFrom = nil
-            entry.overrides = nil
+            entry.desired.isOn = false
+            entry.desired.since = version
+            entry.desired.isStopForced = isForced
+            entry.migration.request = nil
+            entry.migration.movedFrom = nil
+            entry.preconditions.overrides = nil
         }
     }
 }
@@ -206,17 +207,19 @@ extension RestartRequest: MasterRequest {
         guard transaction.isActive else {
             return "the pool is \(transaction.input.liveset.poolState.rawValue), not active"
         }
-        guard let vm = transaction.record.vm(name), vm.isWantedOn, let order = vm.startOrders.first,
+        guard let vm = transaction.record.vm(name), vm.desired.isOn, let order = vm.startOrders.first,
             order.isRunning
         else { return "'\(name)' does not run; 'holdfast vm start \(name)' starts it" }
-        guard !vm.isMoving, vm.diskMove?.isOpen != true else {
+        guard !vm.isMoving, vm.storage.move?.isOpen != true else {
             return "'\(name)' or its disks are being moved; restart it when 'holdfast vm list' shows the end"
         }
         guard "\(order.orderID)" == orderID else {
             return
                 "'\(name)' has restarted or migrated since you asked; ask again if it still needs a restart"
         }
-        return vm.holds.reason.map { "'\(name)' keeps running, because it would not start again: \($0)" }
+        return vm.preconditions.holds.reason.map {
+            "'\(name)' keeps running, because it would not start again: \($0)"
+        }
     }
 
     func acceptance(_ transaction: RecordTransaction) -> String {
@@ -229,8 +232,8 @@ extension RestartRequest: MasterRequest {
     func apply(to record: inout PoolRecord, by _: String, wallSeconds: Int64) {
         record.update(name) { entry in
             guard let host = entry.startOrders.first?.host else { return }
-            entry.homeHost = host
-            entry.isStopForced = false
+            entry.desired.homeHost = host
+            entry.desired.isStopForced = false
             entry.startOrders[0].mustStop = true
             entry.startOrders[0].restart = isForced ? .forced : .graceful
         }
@@ -250,7 +253,7 @@ extension RemoveRequest: MasterRequest {
 
     func refusal(_ transaction: RecordTransaction) -> String? {
         let entry = transaction.record.vm(name)
-        if entry?.isWantedOn == true { return "'\(name)' is on; stop it first: holdfast vm stop \(name)" }
+        if entry?.desired.isOn == true { return "'\(name)' is on; stop it first: holdfast vm stop \(name)" }
         return entry?.startOrders.first.map {
             "'\(name)' may still run on \(transaction.name($0.host)); wait until it has stopped"
         }
@@ -270,7 +273,7 @@ extension MigrateRequest: MasterRequest {
         guard transaction.isActive else {
             return "the pool is \(transaction.input.liveset.poolState.rawValue), not active"
         }
-        if let vm = record.vm(name), vm.home != nil, vm.startOrders.isEmpty {
+        if let vm = record.vm(name), vm.ownership.home != nil, vm.startOrders.isEmpty {
             return transaction.refusal(toMove: vm, to: host)
         }
         guard let entry = record.vm(name), let startOrder = entry.startOrders.first, startOrder.isRunning
@@ -302,24 +305,24 @@ extension MigrateRequest: MasterRequest {
         move(name, &record)
         // VMs that must run together move together.
         let group = PlacementRules(record.settings.rules ?? [], hosts: [], racks: []).group(of: name)
-        for mate in group.compactMap(record.vm(_:)) where mate.name != name && record.vm(name)?.moveTo != nil
-        {
+        for mate in group.compactMap(record.vm(_:))
+        where mate.name != name && record.vm(name)?.migration.request != nil {
             if let order = mate.startOrders.first, order.host != host { move(mate.name, &record) }
         }
     }
 
     private func move(_ name: String, _ record: inout PoolRecord) {
         record.update(name) { [version = record.version] entry in
-            guard let host, entry.home != nil, entry.startOrders.isEmpty else {
-                entry.moveTo = MoveRequest(host: host)
-                entry.movedFrom = nil
-                entry.failedMoves = nil
+            guard let host, entry.ownership.home != nil, entry.startOrders.isEmpty else {
+                entry.migration.request = MoveRequest(host: host)
+                entry.migration.movedFrom = nil
+                entry.migration.failed = nil
                 return
             }
-            entry.changeHandovers { [home = entry.home] in $0.formerHome = home?.host }
-            entry.checkedFrom = version
-            entry.home = Home(host: host, token: "\(version)")
-            entry.homeHost = nil
+            entry.changeHandovers { [home = entry.ownership.home] in $0.formerHome = home?.host }
+            entry.preconditions.checkedFrom = version
+            entry.ownership.home = Home(host: host, token: "\(version)")
+            entry.desired.homeHost = nil
         }
     }
 
@@ -327,7 +330,7 @@ extension MigrateRequest: MasterRequest {
         guard let vm = transaction.record.vm(name) else {
             return RequestProgress(.failed, "\(name) is no longer in the pool")
         }
-        if source == nil, vm.startOrders.isEmpty, let home = vm.home?.host, home == host {
+        if source == nil, vm.startOrders.isEmpty, let home = vm.ownership.home?.host, home == host {
             let report = transaction.input.reports[home]
             return report.map { vm.awaitsHome($0, transaction.input.record.version) } == true
                 ? RequestProgress(.stalled, "\(name) is not defined on \(transaction.name(home)) yet")
@@ -357,7 +360,8 @@ extension CancelMigrationRequest: MasterRequest {
 
     func refusal(_ transaction: RecordTransaction) -> String? {
         let vm = transaction.record.vm(name)
-        guard vm?.moveTo == nil, vm?.startOrders.contains(where: { $0.arrival?.stage == .preparing }) != true
+        guard vm?.migration.request == nil,
+            vm?.startOrders.contains(where: { $0.arrival?.stage == .preparing }) != true
         else { return nil }
         return "'\(name)' has no migration that can still be cancelled; 'holdfast vm list' shows where it is"
     }
@@ -397,5 +401,5 @@ extension VMEntry {
         report.seen < version || report.homes?.unsettled.contains(uuid) == true
     }
 
-    var isMoving: Bool { moveTo != nil || startOrders.contains { $0.arrival != nil } }
+    var isMoving: Bool { migration.request != nil || startOrders.contains { $0.arrival != nil } }
 }

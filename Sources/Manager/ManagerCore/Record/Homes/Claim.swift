@@ -89,16 +89,16 @@ package struct Handovers: Codable, Hashable, Sendable {
 
 extension VMEntry {
     mutating func changeHandovers(_ change: (inout Handovers) -> Void) {
-        var known = handovers ?? Handovers()
+        var known = ownership.handovers ?? Handovers()
         change(&known)
-        handovers = known
+        ownership.handovers = known
     }
 
-    func hasMovedOn(from host: Int) -> Bool { handovers?.beats[host] != nil }
+    func hasMovedOn(from host: Int) -> Bool { ownership.handovers?.beats[host] != nil }
 
     /// Whether the report was written before the VM was known to have left that host.
     func outdates(_ report: ManagerReport) -> Bool {
-        handovers?.beats[report.host].map { report.beat <= $0 } ?? false
+        ownership.handovers?.beats[report.host].map { report.beat <= $0 } ?? false
     }
 
     /// Notes the hosts that the VM has left, and puts the start order of its present host first.
@@ -114,18 +114,18 @@ extension VMEntry {
 
     /// Notes that the VM runs on `host`, so that the next departure from there is about this run.
     mutating func noteRun(on host: Int) {
-        handovers?.lostOn?.removeAll { $0 == host }
-        handovers?.formerHome = nil
+        ownership.handovers?.lostOn?.removeAll { $0 == host }
+        ownership.handovers?.formerHome = nil
     }
 
     /// Holds a VM that has left `host` without a known end ([OWN-3]).
     mutating func noteDeparture(from host: Int, named name: String, wasArriving: Bool) {
         let isRestarted = !startOrders.isEmpty || release?.host != host
-        if isRestarted, !wasArriving, handovers?.lostOn?.contains(host) == true {
-            handovers?.isDepartureLate = true
+        if isRestarted, !wasArriving, ownership.handovers?.lostOn?.contains(host) == true {
+            ownership.handovers?.isDepartureLate = true
         }
-        if !hasLeft { holds.add(.mayRunAnywhere(from: name)) }
-        isWantedOn = true
+        if !hasLeft { preconditions.holds.add(.mayRunAnywhere(from: name)) }
+        desired.isOn = true
     }
 
     mutating func sortOrders() {

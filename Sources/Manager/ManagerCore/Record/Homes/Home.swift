@@ -166,14 +166,14 @@ extension PoolRecord {
 
     /// Remembers where the definition of a VM stays when it leaves the pool.
     mutating func noteRelease(of vm: VMEntry) {
-        guard let home = vm.home else { return }
+        guard let home = vm.ownership.home else { return }
         var entry = ReleasedVM(
             uuid: vm.uuid,
             host: home.host,
-            autostarts: vm.autostarts == true && vm.holds.isEmpty
+            autostarts: vm.ownership.autostarts == true && vm.preconditions.holds.isEmpty
         )
-        if vm.diskTrail?.left.isEmpty == false { entry.diskTrail = vm.diskTrail }
-        let doubts = vm.holds.filter { !$0.candidates.isEmpty }
+        if vm.storage.trail?.left.isEmpty == false { entry.diskTrail = vm.storage.trail }
+        let doubts = vm.preconditions.holds.filter { !$0.candidates.isEmpty }
         if !doubts.isEmpty { entry.holds = doubts }
         var all = Array(((released ?? []).filter { $0.uuid != vm.uuid } + [entry]).suffix(ReleasedVM.limit))
         let withDisks = all.indices.filter { all[$0].diskTrail != nil || all[$0].holds != nil }

@@ -135,5 +135,5 @@ extension StatusReport {
 
 extension PoolRecord {
     /// Whether a protected VM should run.
-    fileprivate var hasProtectedVMs: Bool { vms.contains { $0.isWantedOn && $0.spec.priority == .restart } }
+    fileprivate var hasProtectedVMs: Bool { vms.contains { $0.desired.isOn && $0.spec.priority == .restart } }
 }
