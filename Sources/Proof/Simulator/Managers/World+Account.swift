@@ -215,7 +215,12 @@ extension World {
     func checkForecast() {
         guard let forecast = standingForecast else { return }
         guard let late = forecast.restarts.first(where: { runsNowhere($0.vm) }) else {
-            return account.forecast = nil
+            // A start in two steps is compared only when its guest runs.
+            let isStarting = hosts.contains {
+                $0.hypervisor?.guests().contains { $0.state == .starting } == true
+            }
+            if !isStarting { account.forecast = nil }
+            return
         }
         if seconds > forecast.dueAt {
             broken(

@@ -50,9 +50,11 @@ extension World {
         conditions(on: hosts[row])?.filter(\.severity.reducesProtection).map(\.code.rawValue)
     }
 
-    /// Whether this host finds nothing wrong but what a forecast allows for: a spare row, rules and standbys.
+    /// Whether this host finds nothing wrong but what a forecast allows for.
+    ///
+    /// That is a spare row, rules, standbys, and a link that has just come back.
     func isCalm(on host: SimulatedHost) -> Bool {
-        let foreseen: Set = ["host-absent", "vm-at-risk", "vm-unverified", "rule-broken"]
+        let foreseen: Set = ["host-absent", "vm-at-risk", "vm-unverified", "rule-broken", "link-settling"]
         return codesAgainstProtection(on: host.index.row)?.allSatisfy(foreseen.contains) == true
     }
 

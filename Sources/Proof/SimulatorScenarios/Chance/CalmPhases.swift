@@ -3,7 +3,9 @@ import Simulator
 
 extension Swarm.Plan {
     /// Whether the run begins with calm phases; earlier seeds keep their draws, because they catch mutants.
-    var hasCalmPhases: Bool { isMixed && seed > 4000 && hosts > 1 && !without.contains(.power) }
+    var hasCalmPhases: Bool {
+        isMixed && seed > 4000 && hosts > 1 && !without.isSuperset(of: [.power, .standby])
+    }
 }
 
 /// Generates phases in which an operator works with a healthy pool, and then a single host dies.
@@ -29,18 +31,36 @@ struct CalmPhases {
         if hasMirrors { add(.manager(.mirrorDisks, anyHost()), thenWait: 10...20) }
         // A host returns empty, so each phase has another victim.
         let first = chance.below(plan.hosts)
-        for turn in 0..<2 {
-            let victim = HostSet(HostIndex((first + turn) % plan.hosts))
-            let work: [(SwarmFault, ManagerFault)] = [(.rules, .addRules), (.migration, .migrateVMs)]
-            if case let pick = chance.below(5), pick < work.count, !plan.without.contains(work[pick].0) {
-                add(.manager(work[pick].1, anyHost()), thenWait: 15...25)
-            }
-            add(.each(.powerOff, victim), thenWait: 10...20)
-            now = now + Swarm.certificateLimit(settings.timing)
-            add(.each(.powerOn, victim), thenWait: 15...25)
-            now = now + .milliseconds(settings.hosts.bootTime.upperBound.inMilliseconds)
+        let victims = [first, (first + 1) % plan.hosts].map { HostSet(HostIndex($0)) }
+        work()
+        kill(victims[0])
+        work()
+        guard !plan.without.contains(.standby), plan.without.contains(.power) || chance.oneIn(2) else {
+            kill(victims[1])
+            return acts
         }
+        // The empty host is the likeliest target. The pool has 90 s to notice that it is broken.
+        let standby = chance.oneIn(4) ? anyHost() : victims[0]
+        let fault = ManagerFault.ofStandbys[chance.below(ManagerFault.ofStandbys.count)]
+        add(.manager(fault, standby), thenWait: 91...100)
+        kill(victims[1])
+        add(.manager(.repairStandby, standby), thenWait: 1...10)
         return acts
+    }
+
+    private mutating func work() {
+        let kinds: [(SwarmFault, ManagerFault)] = [(.rules, .addRules), (.migration, .migrateVMs)]
+        let pick = chance.below(6)
+        guard pick < kinds.count, !plan.without.contains(kinds[pick].0) else { return }
+        add(.manager(kinds[pick].1, anyHost()), thenWait: 15...25)
+    }
+
+    /// The host stays off until its VMs must run again, and then has the time to join.
+    private mutating func kill(_ victim: HostSet) {
+        add(.each(.powerOff, victim), thenWait: 10...20)
+        now = now + Swarm.certificateLimit(settings.timing)
+        add(.each(.powerOn, victim), thenWait: 15...25)
+        now = now + .milliseconds(settings.hosts.bootTime.upperBound.inMilliseconds)
     }
 
     private mutating func anyHost() -> HostSet { HostSet(HostIndex(chance.below(plan.hosts))) }

@@ -129,6 +129,15 @@ extension FaultSource {
         pause(delay)
     }
 
+    /// The death mostly comes before the checks can know; `CalmPhases` waits for them.
+    mutating func brokenStandby(_ host: HostSet) {
+        act(.manager(ManagerFault.ofStandbys[chance.below(ManagerFault.ofStandbys.count)], host))
+        let (victim, death) = (anyHost(), span(.zero, .seconds(chance.oneIn(2) ? 20 : 110)))
+        fault(.powerOff, victim, after: death)
+        fault(.powerOn, victim, after: death + length())
+        act(.manager(.repairStandby, host), after: death + timing.certainlyDead + length())
+    }
+
     mutating func diskMove(_ host: HostSet) {
         if chance.oneIn(3) { act(.manager(.cycleVMs, host)) }
         let start = span(.zero, .seconds(3))

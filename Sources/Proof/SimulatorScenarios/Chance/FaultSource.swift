@@ -25,7 +25,7 @@ struct FaultSource {
         // The features of a mixed world are drawn more often than the others, so that they meet.
         // But a lost statefile ends most of them.
         let features = SwarmFault.ofMixedWorlds.filter {
-            ![.recovery, .move, .diskMove, .mirror, .missedRecovery].contains($0)
+            ![.recovery, .move, .diskMove, .mirror, .missedRecovery, .standby].contains($0)
         }
         let gates = Array(repeating: SwarmFault.gate, count: settings.hosts.gated.isEmpty ? 0 : 10)
         kinds = (SwarmFault.allCases.filter { $0 != .gate } + features + features + gates + favoured).filter {
@@ -161,6 +161,7 @@ struct FaultSource {
         case .recovery: lostStatefile(host)
         case .move: movedStatefile()
         case .missedRecovery: missedRecovery(host)
+        case .standby: brokenStandby(host)
         }
     }
 

@@ -104,8 +104,8 @@ package enum Swarm {
         if world.settings.storage.portals == 1 { without.insert(.portal) }
         // The first seeds keep their draws, so they move the statefile only in place of a recovery.
         if plan.seed <= 2000, !without.contains(.recovery) { without.insert(.move) }
-        // Likewise, they miss a recovery only if that fault is asked for by name.
-        if plan.seed <= 4000, !without.contains(.recovery) { without.insert(.missedRecovery) }
+        // Likewise, they miss a recovery or break a standby only if that fault is asked for by name.
+        if plan.seed <= 4000, !without.contains(.recovery) { without.formUnion([.missedRecovery, .standby]) }
         var time = TimeSpan.milliseconds(boot.inMilliseconds)
         var favoured: [SwarmFault] = []
         if plan.hasCalmPhases {

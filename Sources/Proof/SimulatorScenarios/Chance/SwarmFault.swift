@@ -106,6 +106,8 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case mirror
     /// A host misses a recovery and a rotation, and then boots where the former statefile works.
     case missedRecovery
+    /// A host has a copied share or a dead bridge, cannot start VMs, or its checks hang; then another dies.
+    case standby
 
     package static let ofManagers: [SwarmFault] = [
         .manager, .hypervisor, .vm, .migration, .maintenance, .recordArea,
@@ -116,6 +118,6 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     /// A run that leaves them all out draws what it always drew, so the seeds that catch mutants stay valid.
     package static let ofMixedWorlds: [SwarmFault] = [
         .wholeArray, .fenceAgent, .nfsLocks, .change, .portal, .recovery, .rules, .hungWrite, .byHand, .move,
-        .diskMove, .mirror, .missedRecovery,
+        .diskMove, .mirror, .missedRecovery, .standby,
     ]
 }

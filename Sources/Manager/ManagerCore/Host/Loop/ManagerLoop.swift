@@ -132,7 +132,7 @@ package final class ManagerLoop: LoopPart {
         homes.keepHomes(isQuiet: rest.isQuiet, now)
         protector.work(now)
         follower.followHypervisor(now)
-        standby.report(now)
+        standby.report(isResting: homes.isResting, now)
         controller.forgetEndedOrders()
         startGuard.answerHandStarts(now)
         trials.runTrials(now)

@@ -43,9 +43,11 @@ final class StandbyReporter: LoopPart {
     }
 
     /// Brings the report up to date, and tells the driver the counters that it must find.
-    func report(_ now: MonotonicInstant) {
+    ///
+    /// `isResting` is as in `HomeController`.
+    func report(isResting: Bool, _ now: MonotonicInstant) {
         defer { core?.progress = progress }
-        guard !view.isIdle || now >= nextAt || hypervisor.standby.isPending,
+        guard !view.isIdle && !isResting || now >= nextAt || hypervisor.standby.isPending,
             let record = view.claimed ?? newestKnownRecord
         else { return }
         nextAt = now + .seconds(2)
