@@ -8,7 +8,7 @@ extension HostFitness {
         var results = reported(vm, on: host)
         let derived = [
             firmwareObstacle(vm, on: host), mirrorObstacle(vm, on: host), gap(vm.needs, on: host),
-            commonObstacle(of: vm), secretWarning(vm, on: host), systemDiskObstacle(on: host),
+            commonObstacle(of: vm), secretWarning(vm, on: host),
         ]
         for case let obstacle? in derived {
             switch obstacle.check {
@@ -83,7 +83,7 @@ extension HostFitness {
 struct ProtectionVerdict {
     var protection: Protection
     /// For each other host of a VM that is not protected: its first failure, or else what is unknown.
-    var objections: [(host: Int, result: CheckResult)] = []
+    var results: [(host: Int, result: CheckResult)] = []
 }
 
 extension RecordTransaction {
@@ -98,11 +98,15 @@ extension RecordTransaction {
         default: return obstacle
         }
         // For `pool reboot`, a host is back only when it has made its first checks.
-        if record.sequence?.step != nil, isMakingFirstChecks(host) { return .firstChecks }
+        if record.sequence?.request.kind == .reboot, record.sequence?.outcome == nil,
+            isMakingFirstChecks(host)
+        {
+            return .firstChecks
+        }
         return fitness.restriction(of: vm, on: host)
     }
 
-    /// Whether a member has just booted, and still lacks a result; that lasts `CheckTimes.startLimit` at most.
+    /// Whether a member has booted within `CheckTimes.startLimit`, and still lacks a result.
     func isMakingFirstChecks(_ host: Int) -> Bool {
         guard let standby = evidence.report(of: host)?.hypervisor?.standby else {
             return !input.silent.contains(host)
@@ -143,7 +147,7 @@ extension RecordTransaction {
             case .unknown: verdict.protection = .unverified
             case .failed: break
             }
-            verdict.objections.append((host, result))
+            verdict.results.append((host, result))
         }
         return verdict
     }
