@@ -23,6 +23,16 @@ extension MonotonicInstant {
 }
 
 extension StatusReport {
+    /// Adds the time until a silent host is removed to each `restartAfterMilliseconds`.
+    ///
+    /// On a path that may repeat writes, the wait for a certificate counts from the removal ([DEAD-1]).
+    package mutating func addRemovalWaits(_ timing: Timing) {
+        for index in hosts.indices {
+            let wait = hosts[index].isGated == true ? timing.gatedRemovalWait : timing.grace
+            hosts[index].restartAfterMilliseconds += wait.inMilliseconds
+        }
+    }
+
     /// Fills in all that the engine knows; the daemon and the simulator share this.
     package mutating func take(_ engine: EngineStatus, hosts rows: [String], now: MonotonicInstant) {
         let table = RowNames(rows)

@@ -53,10 +53,8 @@ extension StatusReport {
     private mutating func take(_ engine: EngineStatus, _ facts: DaemonFacts) {
         take(engine, hosts: facts.hosts, now: facts.now)
         gate?.obstacle = facts.gateObstacle
-        // On a path that may repeat writes, the wait counts from the host's removal ([DEAD-1]).
-        for index in hosts.indices
-        where facts.device.map(facts.settings.statefile.pathMayRepeatWrites) == true {
-            hosts[index].restartAfterMilliseconds += timing.networkTimeoutMilliseconds
+        if facts.device.map(facts.settings.statefile.pathMayRepeatWrites) == true {
+            addRemovalWaits(engine.timing)
         }
         if !engine.elsewhere.isEmpty {
             let names = facts.names(engine.elsewhere).joined(separator: ", ")

@@ -16,6 +16,7 @@ extension SimulatedDaemonSocket: ServiceDaemonPort {
         var status = StatusReport()
         status.host = names[engine.own.row]
         status.take(engine, hosts: names, now: host.now)
+        if host.settings.pathMayRepeatWrites { status.addRemovalWaits(engine.timing) }
         status.timing = TimingReport(engine.timing, choice: "", largestD: nil)
         status.statefile.isLive = engine.isStorageLive
         status.fencing.isArmed = host.watchdog.isArmed

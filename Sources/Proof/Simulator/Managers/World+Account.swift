@@ -226,7 +226,7 @@ extension World {
             broken(
                 "WHAT-IF",
                 "\(late.vm) was promised on \(late.target) 10 s ago: "
-                    + "\(newestRecord?.vm(late.vm)?.wait?.description ?? "it has an order")"
+                    + "\(newestRecord?.vm(late.vm)?.wait?.description ?? "no reason is given")"
             )
         }
     }
