@@ -215,13 +215,18 @@ extension World {
     func checkForecast() {
         guard let forecast = standingForecast else { return }
         guard let late = forecast.restarts.first(where: { runsNowhere($0.vm) }) else {
-            return account.forecast = nil
+            // A start in two steps is compared only when its guest runs.
+            let isStarting = hosts.contains {
+                $0.hypervisor?.guests().contains { $0.state == .starting } == true
+            }
+            if !isStarting { account.forecast = nil }
+            return
         }
         if seconds > forecast.dueAt {
             broken(
                 "WHAT-IF",
                 "\(late.vm) was promised on \(late.target) 10 s ago: "
-                    + "\(newestRecord?.vm(late.vm)?.wait?.description ?? "it has an order")"
+                    + "\(newestRecord?.vm(late.vm)?.wait?.description ?? "no reason is given")"
             )
         }
     }
