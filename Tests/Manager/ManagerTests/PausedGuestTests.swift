@@ -71,6 +71,14 @@ struct PausedGuestTests {
         #expect(isKilled(within: 20) == isInPool)
     }
 
+    @Test("a post-copy whose other end has lost its power ends, although libvirt reports nothing")
+    mutating func silentPostCopy() {
+        (seen.guest.migration, seen.hasPartner) = (.postCopy, true)
+        #expect(steps(600).isEmpty)
+        seen.hasPartner = false
+        #expect(!isKilled(within: 20) && isKilled(within: 20))
+    }
+
     @Test("a guest that its backup has paused is not restarted", arguments: [true, false])
     mutating func backup(isBackedUp: Bool) {
         (seen.guest.pause, seen.guest.hasFailedIO, seen.job) = (.diskError, true, isBackedUp ? .backup : nil)

@@ -68,6 +68,7 @@ final class DomainRun {
     /// Notes the pause; an unmanaged emulator may only be starting or ending, so it runs only if libvirt says
     /// so.
     func notePause(of domain: LibvirtDomain?) {
+        if let domain, domain.state != .paused || domain.pause != nil { wasSeenRunning = true }
         isPaused = isUnmanaged ? domain?.state != .running : domain?.state == .paused
         pause = domain?.pause
         migration = domain?.migration
@@ -103,6 +104,8 @@ final class DomainRun {
     var hasFailedIO = false
     /// This run of the manager made the domain and has never asked libvirt to resume it.
     var isNeverResumed = false
+    /// A list has shown the guest running, or paused by something that it ran before.
+    var wasSeenRunning = false
     let race = CreationRace()
     var progress: StartProgress
     /// Since when the domain's start is being broken off by force, and the libvirtd that has it.

@@ -27,6 +27,10 @@ extension LibvirtDriver {
             guard let domain = monitor.snapshot?.domain(name), domain.isIncoming else { return }
             return Emulator.kill(emulator.pid(of: domain.name).flatMap { Emulator.process($0, uuid: name) })
         }
+        // It was listed while it started up. It has written nothing, so no closed socket holds its end up.
+        if run.isUnmanaged, !run.wasSeenRunning, monitor.snapshot?.domain(run.record.uuid)?.isIncoming == true {
+            run.isNeverResumed = true
+        }
         run.wasStopped = true
         run.killAt = nil
         press(run, clock.now())

@@ -69,6 +69,8 @@ struct GuestSupervisor {
     private static let failureLimit = TimeSpan.seconds(30)
     /// How long a migration may lack its other end, as the two ends do not report at the same moment.
     private static let aloneLimit = TimeSpan.seconds(10)
+    /// How long a post-copy may lack its other end; by then, libvirt has finished one that had all the memory.
+    private static let orphanLimit = TimeSpan.seconds(25)
     private static let unpauseInterval = TimeSpan.seconds(2)
     /// How long a guest that was killed, or has ended, may take to be proved gone.
     static let proofLimit = TimeSpan.seconds(30)
@@ -155,7 +157,11 @@ struct GuestSupervisor {
         let isAlone = now - (state.aloneSince ?? now) > GuestSupervisor.aloneLimit
         if guest.migration == .postCopy || guest.migration == .postCopyInterrupted {
             // Wait for libvirt to report the interruption: a destination with all the memory just goes on.
-            guard isAlone, guest.migration == .postCopyInterrupted || hasMovedOn else { return nil }
+            // But a partner that has lost its power closes no connection, and then no such report comes.
+            let isOrphaned = now - (state.aloneSince ?? now) > GuestSupervisor.orphanLimit
+            guard isAlone, guest.migration == .postCopyInterrupted || hasMovedOn || isOrphaned else {
+                return nil
+            }
             return .kill(why: "was killed because it has lost a part of its memory in a post-copy migration")
         }
         let isMigrating = seen.hasPartner && !hasMovedOn
