@@ -124,6 +124,19 @@ struct StandbyTests {
         #expect(lab.pool.place("db") == 1)
     }
 
+    @Test("an image that changes delays the VM, and does not steer it to a host that has not noticed")
+    func restore() throws {
+        var lab = healthy()
+        let uuid = lab.pool.record.vm("db")?.uuid ?? ""
+        lab.inspect(1) { $0.changingImages = [uuid: "/srv/db"] }
+        #expect(try verdict(lab).0 == .protected)
+        lab.lose(0)
+        #expect(lab.pool.record.vm("db")?.wait == .imageChanging(disk: "/srv/db"))
+        lab.inspect(1) { $0.changingImages = nil }
+        lab.wait(1)
+        #expect(lab.pool.place("db") != nil)
+    }
+
     @Test("a reason has a code, its values by name, and a message")
     func reasons() {
         let reason = WaitReason.cannotMigrate(cause: .unlistedDisk(disk: "a", images: ["b", "c"])).reason

@@ -2,6 +2,7 @@ import ArgumentParser
 import Control
 import DaemonAPI
 import FoundationEssentials
+import Health
 import LinuxPlatform
 import ManagerAPI
 import Mounts
@@ -232,20 +233,19 @@ struct VMProtect: RequestCommand {
 
     /// Waits until each VM that runs has a verdict that no pending check can change.
     private func awaitChecks(of uuids: Set<String?>) throws {
-        for _ in Polling(
-            for: waiting.wait > 0 ? CheckTimes.startLimit + .seconds(5) : .zero,
-            every: .milliseconds(250)
-        ) {
-            let vms = try connection.ask(.manager, VMListCommand()).vms
-            guard let open = vms.first(where: { uuids.contains($0.uuid) && $0.protection == .unverified })
-            else { return }
-            let checks = try connection.ask(.manager, VMWhyCommand(vm: open.name))
-            guard
-                checks.vm.protection != .unverified
-                    || checks.standbys.flatMap(\.checks).contains(where: {
-                        $0.reason == UnknownCause.pending.reason
-                    })
-            else { return }
+        guard waiting.wait > 0, (try? connection.ask(.daemon, StatusCommand()))?.isHAOff == false else {
+            return
+        }
+        for elapsed in Polling(for: CheckTimes.startLimit + .seconds(5), every: .milliseconds(250)) {
+            let vms = try connection.ask(.manager, VMListCommand()).vms.filter {
+                uuids.contains($0.uuid) && $0.isWantedOn && $0.haRestartPriority != .unprotected
+            }
+            // A VM has a verdict only once the master has seen it run.
+            if vms.contains(where: { $0.protection == nil }), elapsed < .seconds(5) { continue }
+            guard let open = vms.first(where: { $0.protection == .unverified }) else { return }
+            let report = try connection.ask(.manager, VMWhyCommand(vm: open.name))
+            let reasons = report.standbys.flatMap(\.checks).map(\.reason)
+            if report.vm.protection == .unverified, !reasons.contains(UnknownCause.pending.reason) { return }
         }
     }
 
@@ -274,7 +274,6 @@ struct VMProtect: RequestCommand {
     {
         var outcome = outcome
         if let folder = try connection.check(nil).stateFolder { offer(stateFolder: folder, &outcome) }
-        _ = try settledReports(on: uuids)
         try awaitChecks(of: uuids)
         var (after, check) = try settledReports(on: uuids)
         check.findings += after.conditions

@@ -130,6 +130,14 @@ final class Inspector: Sendable {
     var inspection: Inspection {
         prober.poll()
         var inspection = shared.withLock { $0.inspection }
+        // A finding that a hung inspection has not renewed must not keep the VM down.
+        if let changing = inspection.changingImages {
+            let now = BootClock().now()
+            let findings = shared.withLock { $0.findings }
+            inspection.changingImages = changing.filter {
+                now - (findings[$0.key]?.at ?? .distantPast) < .seconds(10)
+            }
+        }
         needMonitor.add(to: &inspection)
         inspection.cephIP = rbd.state.withLock { $0.ip }
         return inspection
@@ -207,6 +215,7 @@ final class Inspector: Sendable {
                 shared.knowledge.register.set([], of: uuid)
                 shared.inspection.note(uuid, homes: nil, isSaved: false)
                 shared.inspection.note(uuid, Mobility())
+                shared.inspection.set(changingImage: nil, of: uuid)
                 shared.inspection.note(uuid, conditions: [])
                 shared.findings[uuid] = nil
                 shared.lanes[uuid] = nil
@@ -428,8 +437,11 @@ final class Inspector: Sendable {
             domain.map { self.obstacles(to: vm, $0, runsHere: runsHere, storageNeeds: needs, connection) }
             ?? [.definitionRefused(error: "it cannot be read")]
         let files = placed?.files(of: vm) ?? []
-        let (stored, homes) =
+        var (stored, homes) =
             checks.map { storage.inspect(vm, $0, snapshot: monitor.snapshot) } ?? (.passed, nil)
+        // An image that changes is a fact about the VM, and says nothing against this host.
+        var changing: String?
+        if case .changingImage(let disk) = stored.obstacle { (changing, stored) = (disk, .unknown(.pending)) }
         // Another file at the path explains itself better than its counter, but only the emulator shows one.
         if let obstacle = stored.obstacle { obstacles.insert(obstacle, at: runsHere ? 0 : obstacles.count) }
         let unknown: UnknownCause? = if case .unknown(let cause) = stored { cause } else { nil }
@@ -451,6 +463,7 @@ final class Inspector: Sendable {
             shared.register(vm, paths: domain?.diskPaths(volumes: volumes) ?? [], files: files)
             shared.inspection.note(vm.uuid, homes: homes, isSaved: isSaved)
             shared.inspection.note(vm.uuid, mobility ?? Mobility())
+            shared.inspection.set(changingImage: changing, of: vm.uuid)
             shared.findings[vm.uuid] = Findings(
                 definitionHash: vm.definitionHash,
                 obstacles: obstacles,
@@ -467,6 +480,7 @@ final class Inspector: Sendable {
             shared.changed.remove(vm.uuid)
             shared.inspection.note(vm.uuid, conditions: conditions)
         }
+        guard changing == nil else { return .seconds(1) }
         guard vm.isWantedOn else { return isFit ? nil : Inspector.interval }
         return isFit ? Inspector.interval : Inspector.retryInterval
     }
@@ -511,6 +525,12 @@ extension Inspection {
         var all = (processors ?? [:]).mapValues { $0.filter { $0 != uuid } }.filter { !$0.value.isEmpty }
         if let text = mobility.processor { all[text] = ((all[text] ?? []) + [uuid]).sorted() }
         processors = all.isEmpty ? nil : all
+    }
+
+    fileprivate mutating func set(changingImage disk: String?, of uuid: String) {
+        var all = changingImages ?? [:]
+        all[uuid] = disk
+        changingImages = all.isEmpty ? nil : all
     }
 
     fileprivate mutating func note(_ uuid: String, conditions own: [Condition]) {

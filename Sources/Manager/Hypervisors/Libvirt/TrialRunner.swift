@@ -126,7 +126,11 @@ final class TrialRunner: Sendable {
     )
         -> TimeSpan
     {
-        guard isLocal, !shapes.isEmpty else { return .seconds(10) }
+        guard isLocal, !shapes.isEmpty else {
+            // Without VMs no test runs, so the last result would be overdue when the next VM comes.
+            shared.withLock { $0.test = TestDomain() }
+            return .seconds(10)
+        }
         let (test, isStartingVMs) = shared.withLock { ($0.test, $0.isStartingVMs) }
         // Ask only for what a VM needs that this host could run, or one VM would fail the check for all.
         let obstacles = inspector.obstacles

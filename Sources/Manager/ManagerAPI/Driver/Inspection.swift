@@ -154,6 +154,8 @@ package struct Inspection: Codable, Hashable, Sendable {
     package var processors: [String: [String]]?
     /// By UUID: why a guest of another host cannot migrate here, although it could start here.
     package var unreceivable: [String: HostObstacle]?
+    /// By UUID: an image that somebody is writing, although its VM waits for a start.
+    package var changingImages: [String: String]?
     /// By UUID: the job that must end before a guest of this host can migrate.
     package var jobs: [String: GuestJob]?
     /// The `GuestNeeds.networks` that had a cable on this host and have lost it, sorted.

@@ -8,7 +8,10 @@ package indirect enum WaitReason: Codable, Explained {
     /// The record may be an old one: it comes from a backup, or else a record area could not be read.
     case recordInDoubt(hosts: [String], isRestored: Bool)
     case importAwaitsHosts(hosts: [String]), hostRebooting(host: String), groupMigrating(vm: String)
-    case conflict(cause: VMConflict), savedImage(host: String), inUse(host: String, use: Use)
+    case imageChanging(disk: String), conflict(cause: VMConflict), savedImage(host: String), inUse(
+        host: String,
+        use: Use
+    )
     case awaitsDefinition(hosts: [String]), runsOutsidePool(host: String), searching(hosts: [String])
     case backOff(failures: Int), capacityReserved, awaitsNamedHost, awaitsReports, suspect(vm: String)
     /// A VM of an earlier restart group comes first; `order` is nil if that VM is best-effort.
@@ -87,6 +90,8 @@ package indirect enum WaitReason: Codable, Explained {
         case .hostRebooting(let host): ("host-rebooting", "waits until \(host) has booted")
         case .groupMigrating(let vm):
             ("group-migrating", "waits until \(vm), with which it must run, has migrated")
+        case .imageChanging(let disk):
+            ("image-changing", "waits until nobody writes to \(disk) any more, as in a restore")
         case .conflict(let cause): ("conflict", "is not started: \(cause)")
         case .savedImage(let host):
             (

@@ -107,7 +107,7 @@ package struct ReportBuilder {
     ) {
         report.risk = conditions.first?.message()
         report.localDisk = conditions.first { $0.code == .vmLocalDisk }?.details["disk"]
-        guard entry.spec.priority != .unprotected, liveset.isMember || assumesArming,
+        guard entry.spec.priority != .unprotected, liveset.isMember, !assumesArming,
             let verdict = judge.verdict(on: entry)
         else { return }
         report.protection = conditions.contains { $0.code != .vmUnverified } ? .atRisk : verdict.protection

@@ -76,7 +76,8 @@ final class StandbyReporter: LoopPart {
         report.hasJustBooted = isNewBoot && isStarting
         pendingSince = waiting
         if known.count > record.vms.count { known = known.filter { record.vm(uuid: $0.key) != nil } }
-        hypervisor.standby = report
+        // A new result is written anyway, so its time goes along.
+        if exchange(&hypervisor.standby, with: report) != report { stampedAt = .distantPast }
         advance(counters: checks.counters, ages, record)
     }
 

@@ -120,6 +120,11 @@ extension RecordTransaction {
             if let clash = DefinitionRules.clash(vm.needs, on: vm.place, with: others, keys) {
                 return .conflict(cause: clash)
             }
+            for host in input.liveset.rows where !input.silent.contains(host) {
+                guard let disk = evidence.report(of: host)?.hypervisor?.inspection.changingImages?[vm.uuid]
+                else { continue }
+                return .imageChanging(disk: disk)
+            }
             if vm.preconditions.search != nil, let host = hostWithSavedMemory(of: vm) {
                 return .savedImage(host: name(host))
             }
