@@ -155,7 +155,7 @@ def priority(page, pool):
     expect("ada asked: set ha-restart-priority=restart" in pool.holdfast("history", "vm-web").stdout, "the history does not name ada")
     page.click("Dismiss")
     page.click("Why: vm-web")
-    page.sees("dialog", "could take it")
+    page.sees("dialog", "Passed")
     page.look("why-vm")
     page.click("Close")
     page.find("#vm-search").send_keys("db")
