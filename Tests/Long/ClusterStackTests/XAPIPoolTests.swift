@@ -156,6 +156,13 @@ struct XAPIPoolTests {
         #expect((0..<3).allSatisfy { !pool.world.isArmed($0) && !pool.world.daemonRuns($0) })
     }
 
+    /// A disarmed daemon crashes, and a claim outlasts its proposal.
+    @Test(arguments: [UInt64(6_640_400), 6_640_435])
+    func formerlyBrokenStormsHold(seed: UInt64) {
+        var storm = XAPIStorm(seed: seed)
+        #expect(storm.play() == nil)
+    }
+
     @Test(arguments: [XAPIPool.Flaw.electedMaster, .deadWhenRemoved, .answersAtOnce, .releasesFirst])
     func theOraclesFind(_ flaw: XAPIPool.Flaw) {
         let isFound = (UInt64(1)...10).contains { seed in

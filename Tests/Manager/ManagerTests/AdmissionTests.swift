@@ -23,6 +23,14 @@ struct AdmissionTests {
         PoolSettingsChange(["ha-host-failures-to-tolerate": failures < 0 ? "none" : "\(failures)"])
     }
 
+    @Test("a running VM counts with the memory that it started with")
+    func loweredMemory() {
+        var (pool, decider) = pool()
+        pool.ask(VMSettingsChange(name: "a", settings: ["memory": "100"]), with: &decider)
+        let saved = SavedPool(pool.record, liveset: pool.liveset, reports: pool.reports)
+        #expect(saved.hosts.map { $0.memoryOverheadBytes >> 20 } == [500, 0, 0])
+    }
+
     @Test("a promise that does not hold is refused, with what breaks it")
     func promises() {
         var (pool, decider) = pool()

@@ -30,20 +30,24 @@ struct CalmPhases {
     mutating func draw() -> [TimedAct] {
         if hasMirrors { add(.manager(.mirrorDisks, anyHost()), thenWait: 10...20) }
         // A host returns empty, so each phase has another victim.
-        let first = chance.below(plan.hosts)
-        let victims = [first, (first + 1) % plan.hosts].map { HostSet(HostIndex($0)) }
-        work()
-        kill(victims[0])
+        // With fast times a phase is short, so there is one more.
+        let (first, count) = (chance.below(plan.hosts), plan.timing == .fast ? 3 : 2)
+        func victim(_ turn: Int) -> HostSet { HostSet(HostIndex((first + turn) % plan.hosts)) }
+        let (former, last) = (victim(count - 2), victim(count - 1))
+        for victim in (0..<count - 1).map(victim) {
+            work()
+            kill(victim)
+        }
         work()
         guard !plan.without.contains(.standby), plan.without.contains(.power) || chance.oneIn(2) else {
-            kill(victims[1])
+            kill(last)
             return acts
         }
         // The empty host is the likeliest target. The pool has 90 s to notice that it is broken.
-        let standby = chance.oneIn(4) ? anyHost() : victims[0]
+        let standby = chance.oneIn(4) ? anyHost() : former
         let fault = ManagerFault.ofStandbys[chance.below(ManagerFault.ofStandbys.count)]
         add(.manager(fault, standby), thenWait: 91...100)
-        kill(victims[1])
+        kill(last)
         add(.manager(.repairStandby, standby), thenWait: 1...10)
         return acts
     }
