@@ -54,3 +54,14 @@ struct TrialScheduleTests {
         )
     }
 }
+
+@Test("only two failures of the test domain in a row count against a host")
+func testDomainFailures() {
+    let (now, failure) = (MonotonicInstant.distantPast, CheckResult.failed(.cannotStartDomains(error: "no")))
+    var test = TestDomain()
+    let results = [.passed, failure, .passed, failure, failure, .passed].map { result in
+        test.record(result, begun: now, now: now)
+        return test.last?.result
+    }
+    #expect(results == [.passed, .passed, .passed, .passed, failure, .passed])
+}

@@ -44,7 +44,8 @@ struct StorageChecks: Sendable {
         guard let domain = snapshot?.domain(vm.uuid) else {
             counters.release(vm.uuid)
             guard !vm.hookProvidesDisks else { return (.passed, nil) }
-            let isWaiting = vm.isWantedOn && activity.ranUntil(vm.uuid) != .max
+            // A VM that has just entered the pool runs before the record says so.
+            let isWaiting = vm.isWantedOn && vm.homes?.order ?? 0 != 0 && activity.ranUntil(vm.uuid) != .max
             // Leave the short wait for late writes to the start, because this result stands for seconds.
             let changing =
                 isWaiting ? changingImage(of: vm, placed, hasChangedHost: !vm.isHome, over: .seconds(2)) : nil

@@ -28,7 +28,8 @@ extension LibvirtDriver {
             return Emulator.kill(emulator.pid(of: domain.name).flatMap { Emulator.process($0, uuid: name) })
         }
         // It was listed while it started up. It has written nothing, so no closed socket holds its end up.
-        if run.isUnmanaged, !run.wasSeenRunning, monitor.snapshot?.domain(run.record.uuid)?.isIncoming == true {
+        if run.isUnmanaged, !run.wasSeenRunning, monitor.snapshot?.domain(run.record.uuid)?.isIncoming == true
+        {
             run.isNeverResumed = true
         }
         run.wasStopped = true
