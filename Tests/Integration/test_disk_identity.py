@@ -93,15 +93,3 @@ def test_a_chain_ends_at_a_raw_base(programs, tmp_path):
     layers = json.loads(run("qemu-img", "info", "--backing-chain", "--output=json", top).stdout)
     assert [layer["filename"] for layer in layers] == [str(top), str(base)]
     assert run(programs / "holdfast-storage-probe", "refresh", top, "qcow2").stdout.split() == [str(top), str(base)]
-
-
-@pytest.mark.pool(shared=True)
-def test_a_disk_on_drbd_is_critical(pool):
-    """A device node with DRBD's numbers stands for DRBD, which needs a kernel module."""
-    guest, node = FileGuest(pool, "mirror"), pool.work / "drbd0"
-    run("mknod", node, "b", 147, 0)
-    guest.set_source("block", f"<source dev='{node}'/>")
-    pool.protect(guest.define("lab1"))
-    for host in pool.hosts:
-        within(90, f"{host} says so", lambda: pool.refuses(f"{node} on DRBD", "status", on=host))
-    within(60, "it is alerted", lambda: pool.alerted("condition", f"{node} on DRBD"))

@@ -34,7 +34,8 @@ def test_stand_ins(pool):
     hook = pool.hook("lab2").with_name("operator")
     hook.write_text(f"""#!/bin/sh
         [ "$1 $2" = "holdfast-stand-in started" ] || exit 0
-        cat >{seen}
+        # The minimal test domain has the same name, but no disk.
+        xml=$(cat); case $xml in *"<disk "*) printf %s "$xml" >{seen} ;; *) exit 0 ;; esac
         case $(cat {mode}) in refuse) exit 1 ;; linger) sleep 6 ;; esac\n""")
     mode.write_text("work")
     hook.chmod(0o755)

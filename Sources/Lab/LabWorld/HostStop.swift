@@ -22,7 +22,10 @@ struct HostStop: Sendable {
         if let boot = try? LabJSON.decode(HostBoot.self, from: FileTree.text(bootFile) ?? ""),
             let ip = try? Topology.tool("ip", package: "iproute2")
         {
-            _ = try? Processes.run(ip, ["-n", boot.networkNamespace, "link", "set", "group", "default", "down"])
+            _ = try? Processes.run(
+                ip,
+                ["-n", boot.networkNamespace, "link", "set", "group", "default", "down"]
+            )
         }
         FileTree.poke(cgroup + "/cgroup.kill", "1")
         FileTree.poke(cgroup + "/cgroup.freeze", "0")

@@ -241,7 +241,7 @@ final class CounterStore: Sendable {
         } catch { return .unreadable(error: error.description) }
     }
 
-    /// How far the clock of the directory's file server is ahead of this host's, in nanoseconds; it may block.
+    /// How far the file server's clock is ahead of this host's, in nanoseconds; it may block.
     ///
     /// It is 0 if no file can be made there.
     func clockOffset(of path: String) -> Int64 {

@@ -3,7 +3,7 @@ import ManagerAPI
 import PoolModel
 import StorageAccess
 
-/// Checks that a VM's images are on the VM's own storage, and that nobody else is writing them (decision 0330).
+/// Checks that a VM's images are on its own storage, and that nobody else writes them (decision 0330).
 ///
 /// `Inspector` asks it in the background, and each start asks again. Every call but `track` may block.
 struct StorageChecks: Sendable {

@@ -17,7 +17,7 @@ struct TestDomain: Sendable {
     /// A test waits for real starts to end, until its last result is this old.
     static let longestInterval = CheckTimes.validity - .seconds(15)
 
-    /// The cgroup partition that keeps the domain out of `machine.slice`; nil unless systemd makes its cgroup.
+    /// The partition that keeps the domain out of `machine.slice`; nil unless systemd makes its cgroup.
     ///
     /// The daemon counts every process in that slice as a guest, which would keep the host from leaving.
     static var partition: String? {

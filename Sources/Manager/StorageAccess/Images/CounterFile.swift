@@ -33,15 +33,15 @@ package struct CounterFile: Hashable, Sendable {
     }
 
     private func readOnce() throws(SystemError) -> Int64? {
-        func read(_ how: OpenMode) throws(SystemError) -> Int64 {
+        func number(_ how: OpenMode) throws(SystemError) -> Int64 {
             let file = try Descriptor.open(path, how.union([.read, .noFollow, .regular, .nonblocking]))
             let digits = try file.read(4096, at: 0, path: path).prefix { $0 != UInt8(ascii: "\n") }
             return Int64(String(decoding: digits, as: UTF8.self)) ?? 0
         }
-        do throws(SystemError) { return try read(.direct) } catch {
+        do throws(SystemError) { return try number(.direct) } catch {
             if error.name == "ENOENT" { return nil }
             guard error.name == "EINVAL" else { throw error }
-            return try read([])
+            return try number([])
         }
     }
 

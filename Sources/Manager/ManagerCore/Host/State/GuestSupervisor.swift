@@ -69,7 +69,7 @@ struct GuestSupervisor {
     private static let failureLimit = TimeSpan.seconds(30)
     /// How long a migration may lack its other end, as the two ends do not report at the same moment.
     private static let aloneLimit = TimeSpan.seconds(10)
-    /// How long a post-copy may lack its other end; by then, libvirt has finished one that had all the memory.
+    /// How long a post-copy may lack its other end; by then, libvirt has ended one with all the memory.
     private static let orphanLimit = TimeSpan.seconds(25)
     private static let unpauseInterval = TimeSpan.seconds(2)
     /// How long a guest that was killed, or has ended, may take to be proved gone.
