@@ -195,12 +195,14 @@ class TwoMounts(EmptyPool):
 def test_a_hung_mount_is_unknown_only_for_its_vms(pool):
     stuck, other = in_own_directory(pool, "stuck").at_work("lab1"), in_own_directory(pool, "other").at_work("lab1")
     pool.inside("lab2", "mount", "--bind", pool.work / "second/stuck", stuck.disk.parent)
-    time.sleep(5)
+    # The host looks for new mounts every 10 s.
+    time.sleep(12)
     finds(stuck, 20)
     os.kill(pool.second_server.pid, signal.SIGSTOP)
     try:
-        finds(stuck, 100, disks="unknown overdue")
-        assert not happens(10, lambda: findings(other))
+        finds(stuck, disks="unknown overdue")
+        # That is longer than any result counts.
+        assert not happens(80, lambda: findings(other))
         other.migrate()
     finally:
         os.kill(pool.second_server.pid, signal.SIGCONT)

@@ -99,6 +99,8 @@ extension DiskPlace {
 /// Keeps probing the places of the VMs that should run.
 package final class StorageProbe: Sendable {
     private let wanted = Mutex<Set<String>>([])
+    /// The mount points by which the lanes were chosen, and when they were read.
+    private let mounts = Mutex((points: [String](), at: MonotonicInstant.distantPast))
     private let examined = Mutex<Set<String>>([])
     private let watched = Mutex<(inUse: Set<String>, samples: Set<String>)>(([], []))
     private let stalled = Mutex<[String: ClosedRange<MonotonicInstant>]>([:])
@@ -190,7 +192,15 @@ package final class StorageProbe: Sendable {
     package func missing(of places: Set<String>, inUse: Set<String> = [], now: MonotonicInstant)
         -> MissingStorages
     {
-        if wanted.withLock({ exchange(&$0, with: places) }) != places { prober.track(Self.lanes(of: places)) }
+        // A share that is mounted later needs a lane of its own, or its hang would count for other disks.
+        let haveMountsChanged = mounts.withLock { known in
+            guard now - known.at >= .seconds(10) else { return false }
+            let points = (try? MountTable())?.mounts.map(\.folder) ?? []
+            return exchange(&known, with: (points, now)).points != points
+        }
+        if wanted.withLock({ exchange(&$0, with: places) }) != places || haveMountsChanged {
+            prober.track(Self.lanes(of: places))
+        }
         if watched.withLock({ $0.inUse }) != inUse {
             let samples = prober.poll().samples(of: inUse)
             watched.withLock { $0 = (inUse, samples) }

@@ -5,6 +5,8 @@
 package struct HostGaps: Codable, Hashable, Sendable {
     /// Files and devices that hold disks.
     package var storages: [String] = []
+    /// Those of `storages` that hang, so that nothing is known about them; nil if none does.
+    package var hung: [String]?
     /// Bridges and networks.
     package var networks: [String] = []
     package var cpuModels: [String] = []

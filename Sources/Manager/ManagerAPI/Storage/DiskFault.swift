@@ -21,6 +21,8 @@ package struct MissingStorages: Hashable, Sendable {
     package var all: Set<String> = []
     /// The storages that exist, but hang or give errors.
     package var failing: Set<String> = []
+    /// Those of them that hang.
+    package var hung: Set<String> = []
     /// The storages that fail or have just begun to hang, each with the time range in which the stall began.
     package var stalled: [String: ClosedRange<MonotonicInstant>] = [:]
 
@@ -31,8 +33,8 @@ package struct MissingStorages: Hashable, Sendable {
 
     /// An entry that was not probed yet counts as present, because no guest may be killed on a guess.
     package init(_ schedule: ProbeSchedule<String, DiskFault>, now: MonotonicInstant) {
-        failing = Set(schedule.hung(for: MissingStorages.timeout, now: now))
-        failing.formUnion(schedule.findings.filter { $1 == .failing }.keys)
+        hung = Set(schedule.hung(for: MissingStorages.timeout, now: now))
+        failing = hung.union(schedule.findings.filter { $1 == .failing }.keys)
         all = failing.union(schedule.findings.keys)
         for place in failing.union(schedule.hung(for: .seconds(2), now: now)) {
             stalled[place] = schedule.onset(of: place)

@@ -37,6 +37,7 @@ struct PoolNeeds: Hashable {
         var missing = MissingStorages()
         missing.all = named(found.all).union(volumes.filter { places[$0]?.isListed != true })
         missing.failing = named(found.failing)
+        missing.hung = named(found.hung)
         for name in named(Set(found.stalled.keys)) {
             missing.stalled[name] = found.stalled[places[name]?.target ?? name]
         }

@@ -200,6 +200,7 @@ package final class ManagerLoop: LoopPart {
         facts.taskProgress = errors[.powerOff] ?? facts.taskProgress
         guard digest.version != nil else { return facts }
         facts.gaps = digest.needs.gaps(driver.capabilities, missing: missing.all)
+        if !missing.hung.isEmpty { facts.gaps?.hung = missing.hung.sorted() }
         servers.describe(in: &facts, missing: missing.all)
         return facts
     }

@@ -130,6 +130,8 @@ struct HostFitness {
         }
     }
 
+    func isHung(_ storage: String, on host: Int) -> Bool { gaps[host].hung?.contains(storage) == true }
+
     /// Why a VM with these needs cannot run on `host`, ignoring memory; nil if it can.
     func gap(_ needs: GuestNeeds?, on host: Int) -> HostObstacle? {
         guard let needs, facts[host] != nil else { return nil }

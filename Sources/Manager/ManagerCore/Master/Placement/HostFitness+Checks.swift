@@ -11,6 +11,10 @@ extension HostFitness {
             commonObstacle(of: vm), secretWarning(vm, on: host),
         ]
         for case let obstacle? in derived {
+            if case .missingPath(let path) = obstacle, isHung(path, on: host) {
+                results.disks = results.disks.and(.unknown(.overdue))
+                continue
+            }
             switch obstacle.check {
             case .disks: results.disks = results.disks.and(.failed(obstacle))
             case .network: results.network = results.network.and(.failed(obstacle))
