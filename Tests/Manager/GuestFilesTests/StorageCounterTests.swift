@@ -1,4 +1,3 @@
-import FoundationEssentials
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
@@ -9,7 +8,7 @@ import Testing
 
 @Suite("A storage counter tells a share from its copy")
 final class StorageCounterTests {
-    private let root = FileManager.default.temporaryDirectory.path + "/holdfast-counters-\(UUID().uuidString)"
+    private let root = "/tmp/holdfast-counters-\(KernelRandom.bits64())"
     private let (writer, reader) = (CounterStore(hostName: "a"), CounterStore(hostName: "b"))
 
     init() throws { try Folder.make(root + "/share") }
@@ -27,7 +26,8 @@ final class StorageCounterTests {
     @Test("a copy passes only until a higher value is reported")
     func copy() throws {
         let id = try series()
-        try FileManager.default.copyItem(atPath: root + "/share", toPath: root + "/copy")
+        try Folder.make(root + "/copy")
+        try CounterFile(directory: root + "/copy", id: id)?.write(1)
         reader.track(reported: writer.written)
         #expect(try finding(id, in: "/copy") == .current)
         try CounterFile(directory: root + "/share", id: id)?.write(2)
