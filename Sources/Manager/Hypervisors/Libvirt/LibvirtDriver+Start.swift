@@ -103,13 +103,7 @@ extension LibvirtDriver {
             let checks = StartChecks(domain: definition, connection: connection)
             let result = Result { () throws(HypervisorError) in
                 let knowledge = inspector.knowledge(connection)
-                let xml = try checks.prepare(
-                    order,
-                    firmware: firmware,
-                    knowledge: knowledge,
-                    storage: inspector.storage,
-                    media: media
-                )
+                let xml = try checks.prepare(order, firmware: firmware, knowledge, inspector.storage, media)
                 guard connection.isAlive else { throw LibvirtDriver.brokenConnection(before: order.name) }
                 guard race.pass() else {
                     let reason =

@@ -62,9 +62,9 @@ struct StartChecks {
     func prepare(
         _ order: GuestSpec,
         firmware: [FirmwareFile],
-        knowledge: DiskKnowledge,
-        storage: StorageChecks,
-        media: MediaMonitor
+        _ knowledge: DiskKnowledge,
+        _ storage: StorageChecks,
+        _ media: MediaMonitor
     )
         throws(HypervisorError)
         -> String
