@@ -149,7 +149,7 @@ def test_no_other_host_opens_an_image_on_an_untried_file_system(pool):
     pool.refuses("fuse.untried", "vm", "migrate", "db")
     assert not guest.migrate_by_hand("lab2", "lab1", "--unsafe")
     pool.power_off("lab2")
-    guest.says("is down because", seconds=90)
+    within(90, "no host takes it", lambda: guest.entry["reason"]["details"].get("host.lab1") == "untried-file-system")
     calls.terminate()
     assert str(image) not in calls.stdout.read() and not guest.emulators()
     guest.ask("start", "--force")

@@ -59,7 +59,8 @@ def test_stand_ins(pool):
     expect(not any(str(part) in text for part in (pool.shared, rich.uuid, "12:34:56", "5977")), f"nothing is shared: {text}")
     expect(all(part in text for part in ("<link state='down'/>", "OVMF_CODE_4M", "tpm-crb", "pc-q35-")), f"the rest is the same: {text}")
     state = pool.root / "lab2/libvirt/lib"
-    expect(not variables.exists() and not stand_ins() and not [*state.glob("swtpm/*"), *state.glob("*stand-in*")], "nothing is left")
+    # The minimal test domain has the same name, and may run just now.
+    within(5, "nothing is left", lambda: not variables.exists() and not stand_ins() and not [*state.glob("swtpm/*"), *state.glob("*stand-in*")])
     mode.write_text("refuse")
     expect(trial(pool, "rich")["result"] == "not-tried", "a hook's refusal is no verdict on the VM")
     proved = within(10, "vm list has the proof", lambda: rich.entry.get("provedOn")) and rich.entry["provedOn"]

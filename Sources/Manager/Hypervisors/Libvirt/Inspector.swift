@@ -230,11 +230,6 @@ final class Inspector: Sendable {
             return changed
         }
         prober.track(shared.withLock { $0.subjects })
-        // The changes of an image are its guest's own, if the VM turns out to run.
-        let explained = shared.withLock { shared in
-            disks.running.filter { shared.findings[$0]?.obstacles.contains(where: \.isChangingImage) == true }
-        }
-        explained.forEach(checkAgain)
         // VMs that should run come first.
         prober.hurry(changed.filter(\.isWantedOn).map { .vm(uuid: $0.uuid) })
         prober.hurry(changed.map { .vm(uuid: $0.uuid) } + [.unmanagedGuests], isUrgent: false)
@@ -551,8 +546,4 @@ extension Inspection {
         let uuids = (saved ?? []).filter { $0 != uuid } + (isSaved ? [uuid] : [])
         saved = uuids.isEmpty ? nil : uuids.sorted()
     }
-}
-
-extension HostObstacle {
-    fileprivate var isChangingImage: Bool { if case .changingImage = self { true } else { false } }
 }

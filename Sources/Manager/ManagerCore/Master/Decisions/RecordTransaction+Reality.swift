@@ -120,11 +120,6 @@ extension RecordTransaction {
             if let clash = DefinitionRules.clash(vm.needs, on: vm.place, with: others, keys) {
                 return .conflict(cause: clash)
             }
-            for host in input.liveset.rows where !input.silent.contains(host) {
-                guard let disk = evidence.report(of: host)?.hypervisor?.inspection.changingImages?[vm.uuid]
-                else { continue }
-                return .imageChanging(disk: disk)
-            }
             if vm.preconditions.search != nil, let host = hostWithSavedMemory(of: vm) {
                 return .savedImage(host: name(host))
             }
@@ -144,7 +139,15 @@ extension RecordTransaction {
         {
             return wait(forHosts: hosts)
         }
-        return searchObstacle(vm)
+        return searchObstacle(vm) ?? changingImage(of: vm)
+    }
+
+    /// An image of the VM that somebody is writing, as any working host sees it.
+    private func changingImage(of vm: VMEntry) -> WaitReason? {
+        guard vm.preconditions.overrides?.trustsRecord != true else { return nil }
+        return input.liveset.rows.lazy.filter { !input.silent.contains($0) }.compactMap {
+            evidence.report(of: $0)?.hypervisor?.inspection.changingImages?[vm.uuid]
+        }.first.map { .imageChanging(disk: $0) }
     }
 
     /// Why it is not known yet that no host runs the VM; nil once that is known.
