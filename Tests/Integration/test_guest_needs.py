@@ -121,7 +121,7 @@ def test_mapped_device(pool):
     pool.holdfast("host", "set", "lab1", "device.wan=wall")
     pool.holdfast("host", "set", "lab2", "device.wan=absent")
     guest.ask("set", "devices=wan")
-    finds(pool, "lab2 does not have the device absent")
+    finds(pool, "lab2 has no interface absent")
     pool.holdfast("host", "set", "lab2", "device.wan=outer")
     within(20, "it is promised", lambda: not lost_with(pool, "lab1"))
     guest.fail_over()

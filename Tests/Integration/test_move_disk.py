@@ -34,7 +34,7 @@ def large_disk(pool, mebibytes=40):
 
 
 def has_no_leftovers(guest):
-    within(30, "copies and test files are gone", lambda: not copies(guest) and not list(guest.pool.shared.glob(".holdfast*")))
+    within(30, "copies and test files are gone", lambda: not copies(guest) and not list(guest.pool.shared.glob(".holdfast-*")))
 
 
 def test_from_a_local_disk_to_a_failover(pool):

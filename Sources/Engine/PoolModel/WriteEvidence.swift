@@ -4,8 +4,15 @@ public struct WriteRoutes: Codable, Hashable, Sendable {
     public var paths: Set<String> = []
     /// An emulator writes to a disk through a socket of its own.
     public var usesSockets = false
+    /// No such socket leads to a port over which hosts manage each other; false if that is unknown.
+    public var avoidsHostPorts = false
     /// An emulator uses io_uring, whose requests do not keep its threads alive.
     public var usesIOUring = false
+
+    /// Whether hosts use this TCP port to manage each other: it is one of SSH, libvirtd or QEMU's migrations.
+    public static func isHostPort(_ port: UInt16) -> Bool {
+        port == 22 || port == 16509 || port == 16514 || (49152...49215).contains(port)
+    }
 
     /// No routes.
     public init() {}
@@ -13,6 +20,7 @@ public struct WriteRoutes: Codable, Hashable, Sendable {
     /// Adds the routes of another guest.
     public mutating func formUnion(_ other: WriteRoutes) {
         paths.formUnion(other.paths)
+        avoidsHostPorts = (avoidsHostPorts || !usesSockets) && (other.avoidsHostPorts || !other.usesSockets)
         usesSockets = usesSockets || other.usesSockets
         usesIOUring = usesIOUring || other.usesIOUring
     }

@@ -18,7 +18,10 @@ package final class WriteProof {
     private var thread: PlatformThread?
     private var sockets = UnsentWrites()
 
-    package init(_ routes: WriteRoutes) { self.routes = routes }
+    package init(_ routes: WriteRoutes) {
+        self.routes = routes
+        sockets.avoidsHostPorts = routes.avoidsHostPorts
+    }
 
     deinit { if isDone { thread?.join() } }
 

@@ -36,6 +36,20 @@ struct UnsentWritesTests {
         #expect(answers(socket(1000, inode: 7) + socket(1001, queued: "00000001")) == [false])
     }
 
+    @Test func aConnectionToADeadHostCountsOnlyIfADiskMayUseItsPort() {
+        func mayArrive(_ table: String, avoidsHostPorts: Bool) -> Bool {
+            var writes = UnsentWrites()
+            writes.avoidsHostPorts = avoidsHostPorts
+            writes.look(now: MonotonicInstant(nanoseconds: 0)) { table }
+            return writes.mayArrive
+        }
+        let toLibvirt =
+            "  0: 0300000A:9000 0100000A:407D 04 0000021D:00000000 01:00000A00 00000007  0  0 0 1\n"
+        let toDisk = "  0: 0300000A:C001 0100000A:2A39 04 0000021D:00000000 01:00000A00 00000007  0  0 0 1\n"
+        #expect(!mayArrive(toLibvirt, avoidsHostPorts: true) && mayArrive(toLibvirt, avoidsHostPorts: false))
+        #expect(mayArrive(toDisk, avoidsHostPorts: true))
+    }
+
     @Test func onlyTheSocketsOfTheFirstLookAreAwaited() {
         #expect(
             answers(nil, socket(1000), socket(1000) + socket(1001), socket(1001)) == [

@@ -91,7 +91,9 @@ struct DomainFiles {
             pairs += [("pid", "\(process.pid)"), ("start-ticks", "\(process.startTicks)")]
         }
         if let sentAt = record.sentAt { pairs.append(("sent-ns", "\(sentAt.nanoseconds)")) }
-        if record.routes.usesSockets { pairs.append(("network-disk", "yes")) }
+        if record.routes.usesSockets {
+            pairs.append(("network-disk", record.routes.avoidsHostPorts ? "other-ports" : "yes"))
+        }
         if record.routes.usesIOUring { pairs.append(("io-uring", "yes")) }
         let paths = record.routes.paths.filter { $0.utf8.allSatisfy { $0 >= 0x20 } }
         pairs += paths.sorted().enumerated().map { ("disk-\($0)", $1) }
@@ -120,6 +122,7 @@ struct DomainFiles {
         }
         var routes = WriteRoutes()
         routes.usesSockets = pairs["network-disk"] != nil
+        routes.avoidsHostPorts = pairs["network-disk"] == "other-ports"
         routes.usesIOUring = pairs["io-uring"] != nil
         routes.paths = Set(pairs.filter { $0.key.hasPrefix("disk-") }.values)
         return DomainRecord(

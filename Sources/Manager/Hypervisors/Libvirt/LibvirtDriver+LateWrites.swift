@@ -53,7 +53,26 @@ extension WriteRoutes {
             disk.path ?? disk.volume.flatMap { volumes["\(VolumePlace.prefix)\($0.pool)/\($0.name)"]?.target }
         }
         paths = Set(places.filter { $0.hasPrefix("/") })
-        usesSockets = usesSockets || domain.hasNetworkDisk
+        if domain.hasNetworkDisk {
+            avoidsHostPorts =
+                (avoidsHostPorts || !usesSockets) && disks.allSatisfy { $0.path != nil || $0.avoidsHostPorts }
+            usesSockets = true
+        }
         usesIOUring = disks.contains { $0.tree["driver"]?.attributes["io"] == "io_uring" }
+    }
+}
+
+extension DomainDisk {
+    /// Whether the disk's servers are known not to use a `WriteRoutes.isHostPort`.
+    ///
+    /// GlusterFS has its bricks in the range of the migrations, and a volume's protocol is not known here.
+    fileprivate var avoidsHostPorts: Bool {
+        guard let source = tree["source"], ["nbd", "iscsi", "rbd"].contains(source.attributes["protocol"])
+        else {
+            return false
+        }
+        return !source.all("host").compactMap { $0.attributes["port"].flatMap { UInt16($0) } }.contains(
+            where: WriteRoutes.isHostPort
+        )
     }
 }
