@@ -164,7 +164,7 @@ PLAYED = {
 # These make a pool, so they begin with bare hosts.
 MAKING = ["pool: Make a pool", "storage: Create it", "pool: Make a pool again"]
 # test_systemd.py plays the first, because a reboot needs systemd. test_mirrors.py plays the others.
-ELSEWHERE = ["maintenance: Patch day", "mirrors: Split brain", "mirrors: Encrypt the link"]
+ELSEWHERE = ["maintenance: Patch day", "mirrors: Split brain", "mirrors: Encrypt the link", "backups: Restore a VM", "backups: Restore a share"]
 
 
 def test_no_procedure_is_forgotten():

@@ -1,8 +1,9 @@
 #define _GNU_SOURCE
+#include "clinux_file.h"
 #include "clinux_network.h"
+#include "clinux_path.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <linux/filter.h>
 #include <linux/if_tun.h>
 #include <net/if.h>
@@ -11,8 +12,8 @@
 #include <unistd.h>
 
 int hf_tap_device_open(const char *name, uint16_t port) {
-    int fd = open("/dev/net/tun", O_RDWR | O_CLOEXEC | O_NONBLOCK);
-    if (fd < 0) return -errno;
+    int fd = hf_open("/dev/net/tun", HF_READ | HF_WRITE | HF_NONBLOCK, 0);
+    if (fd < 0) return fd;
     struct ifreq request = {.ifr_flags = (short)(IFF_TAP | IFF_NO_PI | IFF_TUN_EXCL)};
     snprintf(request.ifr_name, sizeof request.ifr_name, "%s", name);
     /* The type of the frame, the protocol, and the port behind an IP header without options. */

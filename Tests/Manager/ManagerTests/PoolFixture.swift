@@ -123,7 +123,7 @@ struct PoolFixture {
             standby.exceptions[entry.uuid] = own
         }
         var hypervisor = reports[host]?.hypervisor ?? HypervisorReport()
-        hypervisor.standby = standby
+        (hypervisor.standby, hypervisor.checked) = (standby, record.version)
         reports[host]?.hypervisor = hypervisor
     }
 

@@ -119,7 +119,7 @@ struct StandbyTests {
         #expect(lab.ask(MigrateRequest(name: "db", host: 1))?.contains("/srv/db") == true)
         lab.lose(0)
         #expect(lab.pool.status("db")?.reason.details["host.lab2"] == "other-file")
-        lab.ask(.start(name: "db", host: nil, overrides: StartOverrides(trustsRecord: true)))
+        lab.pool.record.update("db") { $0.preconditions.overrides = StartOverrides(trustsRecord: true) }
         lab.wait(1)
         #expect(lab.pool.place("db") == 1)
     }

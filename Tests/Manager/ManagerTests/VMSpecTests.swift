@@ -78,7 +78,14 @@ struct VMSpecTests {
             VMEntry(name: "", memoryMiB: 1, definitionHash: ""),
             Registration(name: "", spec: VMSpec(), definition: "")
         )
-        #expect(names(entry).count == VMEntry.CodingKeys.allCases.count)
+        // The groups code themselves side by side, so no name may occur twice.
+        let groups: [Any] = [
+            entry.spec, entry.desired, entry.preconditions, entry.health, entry.migration, entry.ownership,
+            entry.storage,
+        ]
+        #expect(names(entry).count == VMEntry.CodingKeys.allCases.count + groups.count - 1)
+        let keys = groups.flatMap(names) + VMEntry.CodingKeys.allCases.map(\.rawValue)
+        #expect(Set(keys).count == keys.count)
         #expect(names(request).count == Registration.CodingKeys.allCases.count)
     }
 }

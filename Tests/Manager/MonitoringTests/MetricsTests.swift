@@ -25,6 +25,7 @@ private func largestPool() -> String {
     for row in 0..<64 {
         var (seen, host) = (HostReport(), PoolFigures.Host(name: name(row)))
         (seen.name, seen.slotAgeMilliseconds, host.memoryMiB) = (name(row), 123, (1 << 20, 1 << 19))
+        if row == 0 { host.checks = [(.disks, .passed, 1969)] }
         status.hosts.append(seen)
         pool.hosts.append(host)
     }
@@ -40,6 +41,7 @@ private func largestPool() -> String {
         (vm.name, vm.host, vm.state, vm.haRestartPriority) = (
             name(number), name(number % 64), .running, .bestEffort
         )
+        vm.protection = .unverified
         return vm
     }
     (pool.failuresTolerated, pool.failuresToTolerate) = (1, 1)

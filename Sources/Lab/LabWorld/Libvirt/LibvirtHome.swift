@@ -15,14 +15,14 @@ package struct LibvirtHome: Sendable {
     package let address: String
     /// The control port.
     ///
-    /// The next fifty ports carry migration data.
+    /// Migrations use libvirt's usual ports, or with `neighbours` the next fifty.
     package let port: Int
     /// The names of all hosts that share the address, for tests on the loopback device.
     ///
     /// libvirt refuses to migrate to a loopback address, but accepts a name that resolves to one.
     package var neighbours: [String] = []
 
-    package init(host: String, run: String, state: String, address: String, port: Int = 16_500) {
+    package init(host: String, run: String, state: String, address: String, port: Int = 16_509) {
         self.host = host
         self.run = run
         self.state = state
@@ -109,8 +109,8 @@ package struct LibvirtHome: Sendable {
         max_core = 0
         security_driver = "none"
         \(neighbours.isEmpty ? "migration_address = \"\(address)\"\nmigration_host = \"\(address)\"" : "")
-        migration_port_min = \(port + 1)
-        migration_port_max = \(port + 50)
+        migration_port_min = \(neighbours.isEmpty ? 49152 : port + 1)
+        migration_port_max = \(neighbours.isEmpty ? 49215 : port + 50)
 
         """
     }

@@ -66,6 +66,6 @@ extension ProbeFrame {
         guard host < 64, size >= Self.smallSize, bytes.count >= size + 14 else { return nil }
         let expected = payload(segment: segment, digest)
         // Compare all bytes, so that the time does not show how many are right.
-        guard zip(expected, rest).reduce(0, { $0 | $1.0 ^ $1.1 }) == 0 else { return nil }
+        guard zip(expected, rest).reduce(0, { $0 | ($1.0 ^ $1.1) }) == 0 else { return nil }
     }
 }

@@ -23,7 +23,7 @@ package struct StandbyReport: Codable, Hashable, Sendable {
         var isPending: Bool { [disks, network, start].contains(.unknown(.pending)) }
     }
 
-    /// The newest `VMEntry.DesiredState.since` among the VMs that the report is about; nil if it is about none.
+    /// The newest `desired.since` among the VMs that the report is about; nil if it is about none.
     package var coversThrough: RecordVersion?
     /// By UUID.
     package var exceptions: [String: Results] = [:]
