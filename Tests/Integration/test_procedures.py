@@ -163,7 +163,7 @@ PLAYED = {
 }
 # These make a pool, so they begin with bare hosts.
 MAKING = ["pool: Make a pool", "storage: Create it", "pool: Make a pool again"]
-# test_systemd.py plays the first, because a reboot needs systemd. test_mirrors.py plays the others.
+# test_systemd.py plays the first, because a reboot needs systemd. test_mirrors.py and test_standby_checks.py play the others.
 ELSEWHERE = ["maintenance: Patch day", "mirrors: Split brain", "mirrors: Encrypt the link", "backups: Restore a VM", "backups: Restore a share"]
 
 

@@ -149,7 +149,8 @@ def test_a_host_whose_system_disk_has_died(pool):
     Guest(pool, "crm").at_work("lab2")
     pool.break_system_disk()
     shows(pool, "system-disk-failed", on="lab2", seconds=60)
-    within(90, "the promise is taken back", lambda: "cannot start any domain" in stays_down(pool, "lab2", on="lab2").get("crm", ""))
+    within(90, "the promise is taken back", lambda: "crm" in stays_down(pool, "lab2", on="lab2"))
+    within(90, "the start check fails", lambda: "lab1 cannot start any domain" in pool.holdfast("why", "crm", on="lab2").stdout)
     pool.holdfast("host", "maintenance", "on", "lab1", "--no-wait", on="lab2")
     within(90, "wiki runs on lab2", lambda: [pool.vm("wiki", "lab2").get(key) for key in ("host", "state")] == ["lab2", "running"])
 
