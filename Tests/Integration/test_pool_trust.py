@@ -275,6 +275,8 @@ def test_a_host_that_has_joined_after_a_recovery_keeps_the_absent_one_out(pool):
     pool.power_off("lab2")
     run(*pool.on_network("lab3"), "nft", "add table ip mute; add chain ip mute out { type filter hook output priority 0; };"
         "add rule ip mute out ip daddr 10.77.0.1 drop")
+    # Datagrams that wait for ARP have passed that rule already.
+    run(*pool.on_network("lab3"), "ip", "neighbour", "flush", "all")
     pool.power_on("lab1")
     within(30, "its engine runs", lambda: pool.status("lab1")["generation"])
     run(*pool.on_network("lab3"), "nft", "delete table ip mute")

@@ -112,7 +112,9 @@ class Guest:
     def protect(self, host, *words):
         """As the README says: an ordinary VM runs, and one command protects it."""
         self.pool.virsh(host, f"define /dev/stdin; start {self.uuid}", input=self.xml)
-        self.pool.holdfast("vm", "protect", self.name, *words)
+        result = self.pool.holdfast("vm", "protect", self.name, *words, check=False)
+        # With one host, the VM is at risk.
+        expect(result.returncode == (3 if "the pool has no other host" in result.stdout else 0), f"vm protect: {result.stdout}")
         return self
 
     def at_work(self, host):

@@ -288,6 +288,11 @@ struct VMProtect: RequestCommand {
                 || $0.code == .hostServesStatefile
         }
         outcome.obstacles += ConditionReport.all(of: findings).map(\.summary)
+        // A pool of one host, or a full one, has no condition for each VM.
+        outcome.obstacles += outcome.vms.filter { vm in
+            !findings.contains { $0.subject == .vm(vm.name) && $0.leavesVMUnprotected }
+        }
+        .compactMap(\.risk).uniqued.filter { risk in !findings.contains { $0.message() == risk } }
         outcome.obstacles +=
             check.unanswered.map { "\($0) has not checked the VMs yet; run 'holdfast pool check'" }
             + after.warnings

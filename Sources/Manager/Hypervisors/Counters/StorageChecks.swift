@@ -46,11 +46,13 @@ struct StorageChecks: Sendable {
             guard !vm.hookProvidesDisks else { return (.passed, nil) }
             // A VM that has just entered the pool runs before the record says so.
             let isWaiting = vm.isWantedOn && vm.homes?.order ?? 0 != 0 && activity.ranUntil(vm.uuid) != .max
+            let result = result(of: vm, placed)
             // Leave the short wait for late writes to the start, because this result stands for seconds.
             let changing =
-                isWaiting ? changingImage(of: vm, placed, hasChangedHost: !vm.isHome, over: .seconds(2)) : nil
+                isWaiting && result.obstacle == nil
+                ? changingImage(of: vm, placed, hasChangedHost: !vm.isHome, over: .seconds(2)) : nil
             if !isMissing, changing == nil { activity.setImageMissing(false, of: vm.uuid) }
-            return (changing.map(CheckResult.failed) ?? result(of: vm, placed), nil)
+            return (changing.map(CheckResult.failed) ?? result, nil)
         }
         if !isMissing { activity.setImageMissing(false, of: vm.uuid) }
         guard var homes = vm.ownRun, !domain.isIncoming else { return (.passed, nil) }

@@ -441,7 +441,11 @@ final class Inspector: Sendable {
             checks.map { storage.inspect(vm, $0, snapshot: monitor.snapshot) } ?? (.passed, nil)
         // An image that changes is a fact about the VM, and says nothing against this host.
         var changing: String?
-        if case .changingImage(let disk) = stored.obstacle { (changing, stored) = (disk, .unknown(.pending)) }
+        if case .changingImage(let disk) = stored.obstacle {
+            // Another file at that path may well change; it must not keep the VM down on other hosts.
+            if !obstacles.contains(where: { $0.check == .disks }) { changing = disk }
+            stored = .unknown(.pending)
+        }
         // Another file at the path explains itself better than its counter, but only the emulator shows one.
         if let obstacle = stored.obstacle { obstacles.insert(obstacle, at: runsHere ? 0 : obstacles.count) }
         let unknown: UnknownCause? = if case .unknown(let cause) = stored { cause } else { nil }

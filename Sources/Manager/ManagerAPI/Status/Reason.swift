@@ -6,7 +6,7 @@ package struct Reason: Codable, Hashable, Sendable {
     package var code: String
     /// The values that the message mentions, by name; a list has commas between its items.
     package var details: [String: String]
-    /// One line without a full stop. It continues a sentence about the VM or the host.
+    /// One line without a full stop, which continues a sentence about the VM or the host.
     package var message: String
 }
 
