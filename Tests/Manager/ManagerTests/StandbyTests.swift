@@ -105,6 +105,17 @@ struct StandbyTests {
         #expect(full.pool.place("db") == 1)
     }
 
+    @Test("VMs that must run together are at risk, and are tried, if each has failed on another host")
+    func group() throws {
+        var lab = RunningPool(["db": (0, 100), "web": (0, 100)])
+        lab.require(.together, "db", "web")
+        lab.pool.check(on: 1, "db") { $0.network = .failed(.missingFilter(filter: "a")) }
+        lab.pool.check(on: 2, "web") { $0.network = .failed(.missingFilter(filter: "b")) }
+        #expect(try verdict(lab).0 == .atRisk)
+        lab.lose(0)
+        #expect(lab.pool.place("db") != nil && lab.pool.place("db") == lab.pool.place("web"))
+    }
+
     @Test("a failed probe forbids no migration")
     func migration() {
         var lab = healthy(hosts: 2)

@@ -17,7 +17,7 @@ final class ImageActivity: Sendable {
         /// `modified` is the time of the last change on this host's clock, in nanoseconds since 1970.
         func quietTime(modified: Int64) -> TimeSpan {
             // A change up to the end of the run is the guest's own, unless further ones follow it.
-            if let ranUntil, modified - (hasChangedHost ? 2_000_000_000 : 100_000_000) <= ranUntil {
+            if let ranUntil, modified &- (hasChangedHost ? 2_000_000_000 : 100_000_000) <= ranUntil {
                 return hasChangedHost ? .milliseconds(1200) : .zero
             }
             return isKnownImage ? ImageActivity.longestQuietTime : .seconds(3)
@@ -71,10 +71,8 @@ final class ImageActivity: Sendable {
             return shared.seen[path]?.since ?? now
         }
         // Count this host's own observation too, because a file's time can lie in the future.
-        let age = max(
-            now - since,
-            .milliseconds(Int(WallClock.nanosecondsSince1970 / 1_000_000 - modified / 1_000_000))
-        )
+        let milliseconds = WallClock.nanosecondsSince1970 / 1_000_000 - modified / 1_000_000
+        let age = max(now - since, .milliseconds(Int(min(max(milliseconds, 0), 3_600_000))))
         let needed = rule.quietTime(modified: modified)
         return age < needed ? needed : nil
     }

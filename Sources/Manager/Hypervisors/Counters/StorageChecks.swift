@@ -145,7 +145,8 @@ struct StorageChecks: Sendable {
 
     /// Reads the counters anew, and names a disk that lies on a copy of the VM's storage.
     func copy(_ placed: PlacedDisks, _ knowledge: DiskKnowledge) -> HostObstacle? {
-        guard let vm = knowledge.vms[placed.uuid], case let files = counterFiles(of: vm, placed),
+        guard let vm = knowledge.vms[placed.uuid],
+            case let files = counterFiles(of: vm, placed) + neighbouringCounters(of: vm, placed, knowledge),
             !files.isEmpty
         else {
             return nil
@@ -154,6 +155,27 @@ struct StorageChecks: Sendable {
             files.first { counters.finding(of: $1, age: .zero) == .behind }?.0
         }
         return (name ?? nil).map { .copiedStorage(disk: $0) }
+    }
+
+    /// For each written disk that has no counter yet: that of a running VM in the same directory.
+    private func neighbouringCounters(of vm: TrackedVM, _ placed: PlacedDisks, _ knowledge: DiskKnowledge)
+        -> [(String, CounterFile)]
+    {
+        placed.written.compactMap { _, name, path in
+            guard vm.homes?.files[name]?.counter == nil,
+                let directory = DiskImages.directory(ofImage: path)?.path
+            else { return nil }
+            let others = knowledge.pool.running.sorted().lazy.flatMap {
+                knowledge.vms[$0]?.homes?.files ?? [:]
+            }
+            let neighbour = others.first { other, file in
+                file.counter != nil && DiskImages.folder(of: other) == DiskImages.folder(of: name)
+                    && DiskImages.directory(ofImage: other)?.path == directory
+            }
+            return neighbour?.value.counter.flatMap { CounterFile(directory: directory, id: $0) }.map {
+                (name, $0)
+            }
+        }
     }
 
     /// Why the pool must not start the VM here; it waits some seconds for an image that has just changed.

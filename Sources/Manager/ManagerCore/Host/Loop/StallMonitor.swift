@@ -84,7 +84,11 @@ final class StallMonitor: LoopPart {
             watchedAt ?? core?.formerBeatWallSeconds ?? order.wallSeconds,
             [.running, .paused, .leaving].contains(guest.state)
         )
-        guard guest.lateWrites == nil else { return lasts(.crashed, lastSeen - 1, now) }
+        guard guest.lateWrites == nil else {
+            // A guest that the host's own fence has killed is down because of the host.
+            if view.liveset?.isFencing != true { lasts(.crashed, lastSeen - 1, now) }
+            return
+        }
         guard hasBegun else { return }
         var resumed = TimeRange(lastSeen - 2, now + 1)
         if let isolation, isolation.untilNanoseconds.map(wall) ?? now > order.wallSeconds {

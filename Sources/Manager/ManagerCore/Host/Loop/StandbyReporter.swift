@@ -70,6 +70,14 @@ final class StandbyReporter: LoopPart {
         if pending.count <= StandbyReporter.pendingLimit {
             report.coversThrough = record.vms.lazy.map(\.desired.since).max() ?? .zero
             report.exceptions.merge(pending) { $1 }
+        } else if let former = hypervisor.standby.coversThrough,
+            case let covered = pending.filter({
+                record.vm(uuid: $0.key).map { $0.desired.since <= former } == true
+            }),
+            covered.count <= StandbyReporter.pendingLimit
+        {
+            report.coversThrough = former
+            report.exceptions.merge(covered) { $1 }
         }
         if !record.vms.isEmpty { addHostChecks(checks, to: &report, &ages, &waiting) }
         report.isPending = report.isPending && !record.vms.isEmpty || !pending.isEmpty
@@ -162,6 +170,10 @@ final class StandbyReporter: LoopPart {
             let needed = Set(
                 record.vms.flatMap { $0.storage.homes?.files.values.compactMap(\.counter) ?? [] }
             )
+            // Also keep those of absent hosts, whose reports go when they are removed.
+            for (row, payload) in core?.payloads ?? [:] where view.liveset?.members[row] == nil {
+                progress.counters.merge(payload.report.progress?.counters ?? [:], uniquingKeysWith: max)
+            }
             progress.counters = progress.counters.filter { needed.contains($0.key) }.merging(counters) { $1 }
             stampedAt = ages.now
             for (kind, at) in ages.oldest where !ages.hasInherited {

@@ -46,7 +46,7 @@ extension RestartDecider {
         }
         ready.removeAll { kept[$0.name] != nil }
         ordering.reasons.merge(kept) { _, reason in reason }
-        let plan = transaction.plan(ready.map { need(of: $0, transaction) })
+        let plan = plan(ready, transaction)
         for missing in plan.unplaced {
             ordering.reasons[missing.name] = missing.reason
         }
@@ -69,6 +69,19 @@ extension RestartDecider {
         }
         give(plan, to: ready, &transaction, &ordering)
         return ordering
+    }
+
+    /// Plans the starts; VMs that must run together are tried anyway if no host has passed for all of them.
+    private func plan(_ vms: [VMEntry], _ transaction: RecordTransaction) -> RestartPlan {
+        let plan = transaction.plan(vms.map { need(of: $0, transaction) })
+        let stuck = Set(
+            plan.unplaced.map { transaction.fitness.rules.group(of: $0.name) }.filter { $0.count > 1 }
+                .joined()
+        )
+        guard !stuck.isEmpty, !transaction.input.isForecast else { return plan }
+        return transaction.plan(
+            vms.map { need(of: $0, transaction, ignoresFailures: stuck.contains($0.name)) }
+        )
     }
 
     /// In a new view, the host that the operator has named may only be late with its report.
@@ -152,7 +165,9 @@ extension RestartDecider {
         pacing.ordered(startOrder.orderID, now: transaction.input.now)
     }
 
-    private func need(of vm: VMEntry, _ transaction: RecordTransaction) -> PlannerVM {
+    private func need(of vm: VMEntry, _ transaction: RecordTransaction, ignoresFailures: Bool = false)
+        -> PlannerVM
+    {
         var barred: [Int: HostObstacle] = [:]
         for host in pacing.barredHosts(vm.name, now: transaction.input.now) {
             barred[host] =
@@ -173,8 +188,15 @@ extension RestartDecider {
         guard vm.preconditions.search == nil, let last = vm.release?.host,
             vm.release?.cause == .hostLost && vm.isSuspect
                 || vm.release?.cause == .crashed && transaction.keepsDying(vm, on: last)
-        else { return transaction.need(of: vm, preferred: preferred, barred: barred) }
-        var need = transaction.need(of: vm, barred: barred)
+        else {
+            return transaction.need(
+                of: vm,
+                preferred: preferred,
+                barred: barred,
+                ignoresFailures: ignoresFailures
+            )
+        }
+        var need = transaction.need(of: vm, barred: barred, ignoresFailures: ignoresFailures)
         need.avoided.insert(HostIndex(last))
         return need
     }

@@ -30,7 +30,12 @@ extension RecordTransaction {
     }
 
     /// What a VM needs of a host, with the hosts that cannot take it at the moment.
-    func need(of vm: VMEntry, preferred: Int? = nil, barred own: [Int: HostObstacle] = [:]) -> PlannerVM {
+    func need(
+        of vm: VMEntry,
+        preferred: Int? = nil,
+        barred own: [Int: HostObstacle] = [:],
+        ignoresFailures: Bool = false
+    ) -> PlannerVM {
         var need = PlannerVM(
             name: vm.name,
             memoryMiB: vm.spec.memoryMiB,
@@ -59,7 +64,7 @@ extension RecordTransaction {
         }
         let triesAnyway =
             vm.needsStart && !input.isForecast && !input.mutation.failedCheckForbids
-            && usable.keys.allSatisfy { failures[$0] != nil }
+            && (ignoresFailures || usable.keys.allSatisfy { failures[$0] != nil })
         for (host, failure) in failures where !triesAnyway { need.barred[HostIndex(host)] = failure }
         let best = usable.filter { need.barred[HostIndex($0.key)] == nil }.values.min() ?? 0
         // Hosts with worse checks come last, unless the operator has named one.
