@@ -84,8 +84,13 @@ extension SimulatedHypervisor {
         throw .failed(name: order.name, reason: "this host \(obstacle)")
     }
 
+    /// The record can still name a run that ended with the host's former boot.
+    private func isRunningHere(_ vm: TrackedVM) -> Bool {
+        vm.ownRun != nil && running.contains { $0.guest.uuid == vm.uuid }
+    }
+
     private func wrongDisk(of vm: TrackedVM) -> HostObstacle? {
-        guard let copy = host.standby.copy, vm.ownRun == nil else { return nil }
+        guard let copy = host.standby.copy, !isRunningHere(vm) else { return nil }
         for (disk, file) in vm.homes?.files ?? [:] {
             guard let counter = file.counter else { continue }
             if copy.counters[counter] ?? -1 < standby.requiredCounters[counter] ?? 0 {
@@ -96,7 +101,7 @@ extension SimulatedHypervisor {
     }
 
     private func writeCounter(isRound: Bool) {
-        let own = standby.vms.filter { $0.ownRun != nil }
+        let own = standby.vms.filter(isRunningHere)
         guard !own.isEmpty else { return standby.inspection.homes = nil }
         let series = standby.series ?? "\(host.place)-\(world.storageCounters.count)"
         if standby.series == nil || isRound {

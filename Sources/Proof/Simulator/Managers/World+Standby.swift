@@ -38,6 +38,9 @@ extension World {
         return vms.reduce(into: [:]) { $0[$1.name] = $1.protection }
     }
 
+    /// Whether the present manager of this host has completed a reading of the record areas.
+    package func hasReadReports(on row: Int) -> Bool { hosts[row].manager?.loop.publishedView.readAt != nil }
+
     /// A VM is called protected only if another host is sound, and has been checked.
     func checkProtection(on host: SimulatedHost) {
         guard outages.standbyChangedAt != nil, areChecksCurrent, host.phase == .member,

@@ -71,7 +71,10 @@ extension Template {
                 world.strike(fault, on: row)
                 for _ in 0..<300 {
                     world.run(for: .milliseconds(200))
-                    let said = (0..<2).flatMap { world.protections(on: $0).values }
+                    // Until its first reading, a new manager rightly calls the VM unverified.
+                    let said = (0..<2).filter(world.hasReadReports).flatMap {
+                        world.protections(on: $0).values
+                    }
                     guard stage.expect(said.allSatisfy { $0 == .protected }, "it is protected", in: world)
                     else { return }
                 }

@@ -48,9 +48,11 @@ final class GuestController: LoopPart {
         startGuard.keep(orderIDs)
     }
 
-    func takeEnds() {
+    /// Records the ends of guests, and returns whether one of them looks like a crash.
+    func takeEnds() -> Bool {
         earlyEnds += driver.ended()
-        guard core != nil else { return }
+        guard core != nil else { return false }
+        let hasCrash = earlyEnds.contains { $0.cause == .crashed }
         for end in earlyEnds {
             log.notice("'\(end.name)' \(end.text)", metadata: ["vm": end.name, "reason": "ended"])
             guard let orderID = end.orderID.flatMap({ StartOrderID($0) }) else { continue }
@@ -77,6 +79,7 @@ final class GuestController: LoopPart {
             let arrival = digest.own.first { $0.vm.uuid == failure.uuid }?.vm.startOrders.last?.arrival
             core?.notMigrated(failure.uuid, arrival?.cancellation?.description ?? failure.text)
         }
+        return hasCrash
     }
 
     /// Which guests may be in the guests' cgroup, or appear there; an unknown one counts as the pool's.

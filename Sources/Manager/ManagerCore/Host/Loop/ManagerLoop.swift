@@ -128,7 +128,8 @@ package final class ManagerLoop: LoopPart {
         // Publish before answering, so that the operator's next question sees the change.
         if !answers.isEmpty { publish() }
         answers.forEach(operators.settle)
-        controller.takeEnds()
+        // The daemon kills the guests when it fences the host, and may have begun since the last poll.
+        if controller.takeEnds() { pollDaemon(now) }
         homes.keepHomes(isQuiet: rest.isQuiet, now)
         protector.work(now)
         follower.followHypervisor(now)
