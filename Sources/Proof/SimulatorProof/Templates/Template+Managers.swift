@@ -138,6 +138,13 @@ extension Template {
             world.strike(.crashManager, on: 2)
             world.run(for: .seconds(10))
         },
+        withVMs("order-without-a-daemon", "a host's daemon crashes as the order to restart a VM arrives") {
+            world in
+            world.strike(.crashVM, on: 2)
+            _ = world.run(atMost: .seconds(5)) { $0.hasReportedEnd(on: 2) }
+            world.crashDaemon(2)
+            world.run(for: .seconds(10))
+        },
         withVMs("migration-without-a-record", "VMs are migrated by hand between hosts without the statefile")
         { world in
             for host in 1...2 { world.failStorage(of: host) }
