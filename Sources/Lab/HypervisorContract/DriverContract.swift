@@ -198,7 +198,7 @@ final class DriverCase {
 
     func prepareIncoming() throws {
         let definition = ground.definition(.runs)
-        try drivers[1].prepareIncoming(order(definition))
+        try drivers[1].awaitIncoming(order(definition), timeout: ground.timeout)
         expect(state(drivers[1])?.state == .incoming, "it is not listed as incoming at once")
         expect(eventually { state(drivers[1])?.address != nil }, "it never gives an address")
         expect(!isExecuting(1), "it executes although nobody resumed it")
@@ -211,7 +211,7 @@ final class DriverCase {
         let definition = ground.definition(.runs)
         try start(definition)
         expect(eventually { isExecuting(0) }, "it does not execute")
-        try drivers[1].prepareIncoming(order(definition))
+        try drivers[1].awaitIncoming(order(definition), timeout: ground.timeout)
         guard eventually({ state(drivers[1])?.address != nil }), let address = state(drivers[1])?.address
         else {
             return expect(false, "the destination never gives an address")

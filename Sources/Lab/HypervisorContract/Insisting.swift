@@ -15,6 +15,13 @@ extension HypervisorDriver {
         }
     }
 
+    /// Repeats `prepareIncoming` while the driver checks the disks, as the manager does.
+    package func awaitIncoming(_ order: GuestSpec, timeout: DriverTimeouts) throws(HypervisorError) {
+        try insist(on: order.name, timeout: timeout) { () throws(HypervisorError) in
+            try prepareIncoming(order)
+        }
+    }
+
     /// Tries until the call succeeds, fails for good, or the guest runs; `between` is called after each try
     /// that only needed time.
     package func insist(

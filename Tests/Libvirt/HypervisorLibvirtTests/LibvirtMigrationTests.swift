@@ -59,7 +59,7 @@ extension LibvirtTests {
         /// Starts the VM on host 0 and has it sent to host 1, whose libvirtd hangs.
         private func beginSending() throws {
             try drivers[0].begin(order("e3-1"), timeout: ground.timeout)
-            try drivers[1].prepareIncoming(order("e3-2"))
+            try drivers[1].awaitIncoming(order("e3-2"), timeout: ground.timeout)
             let address = try #require(guest(1)?.address)
             try signal(1, SIGSTOP)
             try drivers[0].migrateOut(name, to: address)
