@@ -17,7 +17,8 @@ enum LibvirtTests {
     struct LibvirtContractTests {
         @Test("clause", arguments: DriverContract.allCases)
         func clause(_ clause: DriverContract) throws {
-            #expect(try clause.violations(on: LibvirtGround()) == [])
+            let violations = try clause.violations(on: LibvirtGround())
+            #expect(violations.isEmpty, "\(violations)")
         }
     }
 }
