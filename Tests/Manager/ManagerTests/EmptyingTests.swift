@@ -217,6 +217,26 @@ struct EmptyingTests {
         #expect(lab.pool.startOrder("db")?.mustStop == true)
     }
 
+    @Test(
+        "a host that shuts down migrates its VMs only if the others do not follow",
+        arguments: [false, true]
+    )
+    func shutdownsApart(othersFollow: Bool) {
+        var lab = RunningPool(["db": (0, 100)])
+        func shutDown(_ host: Int) {
+            var request = MaintenanceRequest(host: host, isOn: true)
+            request.endingBoot = "boot-\(host)"
+            lab.ask(request)
+        }
+        shutDown(0)
+        lab.wait(3)
+        #expect(lab.target("db") == nil && lab.pool.startOrder("db")?.mustStop == nil)
+        if othersFollow { [1, 2].forEach(shutDown) }
+        lab.wait(3)
+        #expect((lab.target("db") == nil) == othersFollow)
+        #expect((lab.pool.startOrder("db")?.mustStop == true) == othersFollow)
+    }
+
     @Test("maintenance waits for a backup")
     func backup() {
         var lab = RunningPool(hosts: 2, ["a": (0, 100)])

@@ -25,6 +25,7 @@ package indirect enum WaitReason: Codable, Explained {
     case cannotMigrate(cause: MigrationObstacle), migrationsFailed(count: Int, cause: MigrationFailure)
     case restartsElsewhere, restartFirst(vm: String), job(job: GuestJob, percent: Int?)
     case migrationBackOff(cause: MigrationFailure?), migratesWith(vm: String), firstChecks(host: String)
+    case awaitsOtherShutdowns
 
     /// What may be using a VM's disks on a host.
     package enum Use: String, Codable, Sendable {
@@ -53,6 +54,14 @@ package indirect enum WaitReason: Codable, Explained {
     package var preventsMigration: Bool {
         switch self {
         case .cannotMigrate, .migrationsFailed, .restartsElsewhere, .noHost: true
+        default: false
+        }
+    }
+
+    /// Whether the VM waits only for its turn, behind other VMs that start.
+    package var isQueued: Bool {
+        switch self {
+        case .suspect, .earlierGroup: true
         default: false
         }
     }
@@ -152,6 +161,8 @@ package indirect enum WaitReason: Codable, Explained {
             )
         case .migratesWith(let vm): ("migrates-with", "it moves together with \(vm)")
         case .firstChecks(let host): ("first-checks", "\(host) \(HostObstacle.firstChecks)")
+        case .awaitsOtherShutdowns:
+            ("awaits-other-shutdowns", "it waits a few seconds, in case the other hosts shut down too")
         }
     }
 }

@@ -31,6 +31,8 @@ extension RestartDecider {
                 transaction.targetObstacle(host) == nil, transaction.isMakingFirstChecks(host)
             {
                 ordering.delays[vm.name] = .firstChecks(host: transaction.name(host))
+            } else if awaitsOtherShutdowns(vm, transaction) {
+                ordering.delays[vm.name] = .awaitsOtherShutdowns
             } else if pacing.mustStay(vm.name, now: now) {
                 ordering.delays[vm.name] = .migrationBackOff(cause: vm.migration.failed?.cause)
             } else if isSteady(vm, transaction) {

@@ -46,6 +46,15 @@ extension RestartDecider {
         }
     }
 
+    /// Whether the VM's host has begun to shut down so recently that the other hosts may be about to follow.
+    ///
+    /// A UPS reaches its hosts some seconds apart. A migration would then only use up the battery.
+    func awaitsOtherShutdowns(_ vm: VMEntry, _ transaction: RecordTransaction) -> Bool {
+        guard let host = vm.startOrders.first?.host, transaction.isShuttingDown(host) else { return false }
+        let now = transaction.input.now
+        return now - (shutdownSince[host] ?? now) < .seconds(5)
+    }
+
     /// Stops what cannot migrate off a host, if the operator has allowed that and another host can start it.
     private func restartStuckVMs(_ transaction: inout RecordTransaction, _ ordering: Ordering) {
         for entry in transaction.record.maintenance ?? []
