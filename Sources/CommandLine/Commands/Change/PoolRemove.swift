@@ -42,10 +42,10 @@ struct PoolRemove: ParsableCommand {
                     + " migrate or release it first"
             )
         }
-        let mirrors = (try? changing.connection.ask(.manager, VMListCommand()))?.mirrors ?? []
-        if let mirror = mirrors.first(where: {
-            $0.isUsed && $0.state != .degraded && $0.copies.map(\.host).contains(host)
-        }) {
+        let mirrors = ((try? changing.connection.ask(.manager, VMListCommand()))?.mirrors ?? []).filter {
+            $0.isUsed && $0.copies.map(\.host).contains(host)
+        }
+        if let mirror = mirrors.first(where: { $0.state != .degraded }) {
             throw CommandFailure(
                 .refused,
                 "\(host) has a copy of a disk of '\(mirror.vm)'; move that first, with 'holdfast vm move-disk'"
@@ -55,6 +55,9 @@ struct PoolRemove: ParsableCommand {
         let fall = changing.connection.forecast(without: host).map { " Afterwards \($0)." }
         try changing.announce(
             "\(emptying) is removed from the pool for good. No daemon restarts.\(fall ?? "")"
+                + Set(mirrors.map(\.vm)).sorted().map {
+                    " '\($0)' loses its copy on \(host), and starts again only after 'holdfast mirror choose \($0)'."
+                }.joined()
         )
         if isMember {
             let connection = changing.connection

@@ -168,7 +168,10 @@ final class MirrorController: LoopPart {
         rule.isPeerStarting =
             side.device.disk == .consistent && side.claim == .shared && rule.peerHasData
             && peer?.device.isPrimary == false
-            && vm?.startOrders.contains { $0.host == report?.host && !$0.isRunning } == true
+            && vm.map { vm in
+                vm.needsStart && vm.wait?.isQueued == true
+                    || vm.startOrders.contains { $0.host == report?.host && !$0.isRunning }
+            } == true
         return rule
     }
 
