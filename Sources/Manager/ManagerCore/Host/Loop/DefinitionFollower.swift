@@ -99,6 +99,7 @@ final class DefinitionFollower: LoopPart {
     private func take(_ record: PoolRecord, host: Int) {
         digest = RecordDigest(record, host: host)
         let orderIDs = Set(digest.own.map(\.order.orderID))
+        if let kept = view.copy?.record, kept.recoveries != record.recoveries { reportNewerTrails(in: kept) }
         reportLateDrifts(record)
         watchedOrders.formIntersection(orderIDs.union(digest.unreported.map(\.order.orderID)))
         var plan = SegmentPlan()
@@ -250,6 +251,35 @@ final class DefinitionFollower: LoopPart {
 
     private func unknownDrift(_ orderID: StartOrderID, _ cause: Hold.Cause) -> HypervisorReport.Drift {
         HypervisorReport.Drift(orderID: orderID, holds: [.definitionUnknown(cause: cause)])
+    }
+
+    /// Reports again each change of disks that `kept` has and the present record lacks.
+    ///
+    /// A recovery without this host continues from an older record. No stored definition shows which disks
+    /// an emulator really wrote, so nothing else would bring that back.
+    private func reportNewerTrails(in kept: PoolRecord) {
+        func lostChange(of vm: VMEntry, reported: NewDefinition?) -> NewDefinition? {
+            guard let former = kept.vm(uuid: vm.uuid), let text = kept.definitions[former.definitionHash],
+                let trail = reported?.diskTrail?.newest(former.storage.trail) ?? former.storage.trail,
+                trail.serial > vm.storage.trail?.serial ?? 0
+            else { return nil }
+            var change = reported ?? NewDefinition(text: text, basedOn: "", needs: former.needs)
+            (change.basedOn, change.diskTrail) = (vm.definitionHash, trail)
+            return change
+        }
+        for (vm, order) in digest.own + digest.unreported {
+            let former = formerDrift(of: vm, order)
+            guard let change = lostChange(of: vm, reported: former?.definition) else { continue }
+            hypervisor.drifts.removeAll { $0 == former }
+            hypervisor.drifts.append(
+                HypervisorReport.Drift(orderID: order.orderID, definition: change, holds: former?.holds ?? [])
+            )
+        }
+        for vm in digest.resting {
+            let former = hypervisor.edits.first { $0.needs?.uuid == vm.uuid }
+            guard let change = lostChange(of: vm, reported: former) else { continue }
+            hypervisor.edits = hypervisor.edits.filter { $0 != former } + [change]
+        }
     }
 
     /// Logs each change of disks that has come too late, because the VM was given up without it.
