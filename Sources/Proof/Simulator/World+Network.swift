@@ -126,7 +126,7 @@ extension World {
     {
         if datagrams.isGenuine(datagram) {
             host.lastReceive = host.now
-            if settings.tracesChatter { noteReceipt(of: datagram, host) }
+            if settings.tracesChatter || account.forecast != nil { noteReceipt(of: datagram, host) }
         }
         return datagrams.take(datagram, into: &bytes)
     }
@@ -136,6 +136,8 @@ extension World {
             heartbeatCodec.decodeAuthentic(bytes, into: &oracle.heartbeat)
         }
         guard isReadable else { return }
+        postponeForecast(hearing: oracle.heartbeat.sender)
+        guard settings.tracesChatter else { return }
         note(.received(oracle.heartbeat.sender, sequence: oracle.heartbeat.sequence), on: host)
     }
 }

@@ -127,6 +127,11 @@ extension World {
             .mapValues(\.pair.isRedundant)
     }
 
+    /// Whether one of the two hosts of the mirror at this path was removed from the pool.
+    func lacksHost(mirror path: String) -> Bool {
+        mirrors[path]?.machines.contains { !poolHosts.contains($0.index) } == true
+    }
+
     /// Whether the VM's mirror has lost a copy without a host failure, too late for a promise at `instant`.
     func hasLostCopy(_ vm: VMEntry, since instant: Int64) -> Bool {
         let noticed = instant - ManagerState.beatInterval.nanoseconds

@@ -26,7 +26,9 @@ struct TrueAccount {
         let protected: Set<String>
         let victim: SimulatedHost
         let members: [Int: UInt32]
-        let dueAt: Double
+        /// From the victim's last sign of life until all restarts must have ended.
+        let limit: Double
+        var dueAt: Double
     }
 
     /// The machine on which each VM works.
@@ -185,11 +187,18 @@ extension World {
             protected: judgeStandbys(atDeathOf: victim, report),
             victim: victim,
             members: view.liveset?.members ?? [:],
+            limit: wait + 10,
             dueAt: seconds + wait + 10
         )
     }
 
-    /// The forecast, while its victim is the only host that has failed.
+    /// A forecast counts from the last sign of life, and the network can deliver one long after the death.
+    func postponeForecast(hearing sender: HostIndex) {
+        guard let forecast = account.forecast, forecast.victim.index == sender else { return }
+        account.forecast?.dueAt = max(forecast.dueAt, seconds + forecast.limit)
+    }
+
+    /// The forecast, while its victim is the only host that has failed, and no VM has begun to migrate.
     private var standingForecast: TrueAccount.Forecast? {
         guard let forecast = account.forecast else { return nil }
         let isAlone = hosts.allSatisfy {
@@ -197,7 +206,8 @@ extension World {
             guard let number = forecast.members[$0.index.row] else { return $0.phase != .member }
             return $0.phase == .member && $0.path == .healthy && $0.number.rawValue == number
         }
-        if !isAlone { account.forecast = nil }
+        let isMigrating = newestRecord?.vms.contains { $0.startOrders.count > 1 } == true
+        if !isAlone || isMigrating { account.forecast = nil }
         return account.forecast
     }
 
@@ -214,20 +224,19 @@ extension World {
 
     func checkForecast() {
         guard let forecast = standingForecast else { return }
+        let isStarting = hosts.contains { $0.hypervisor?.guests().contains { $0.state == .starting } == true }
         guard let late = forecast.restarts.first(where: { runsNowhere($0.vm) }) else {
             // A start in two steps is compared only when its guest runs.
-            let isStarting = hosts.contains {
-                $0.hypervisor?.guests().contains { $0.state == .starting } == true
-            }
             if !isStarting { account.forecast = nil }
             return
         }
-        if seconds > forecast.dueAt {
-            broken(
-                "WHAT-IF",
-                "\(late.vm) was promised on \(late.target) 10 s ago: "
-                    + "\(newestRecord?.vm(late.vm)?.wait?.description ?? "no reason is given")"
-            )
+        let wait = newestRecord?.vm(late.vm)?.wait
+        if isStarting, wait?.isQueued == true, let last = forecast.restarts.last {
+            // The forecast assumes a fixed time for each start, so a queued VM is due after the real one.
+            account.forecast?.dueAt = max(forecast.dueAt, seconds + Double(last.afterSeconds) + 10)
+        } else if seconds > forecast.dueAt {
+            let reason = wait?.description ?? "no reason is given"
+            broken("WHAT-IF", "\(late.vm) was promised on \(late.target) 10 s ago: \(reason)")
         }
     }
 }

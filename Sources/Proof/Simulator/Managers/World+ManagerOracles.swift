@@ -129,14 +129,15 @@ extension World {
 
     /// Why the VMs have not recovered; nil when each one runs or has a valid reason not to.
     ///
-    /// Every host has room for all VMs. So the only valid reason is the stated back-off after repeated
-    /// failures.
+    /// Every host has room for all VMs. So the valid reasons are the stated back-off after repeated failures,
+    /// and a mirror whose host was removed, for which the manual asks for `mirror choose`.
     package var vmObjection: String? {
         guard hasManagers else { return nil }
         let record = newestRecord
         for (index, name) in vmNames.enumerated() {
             guard let vm = record?.vm(name) else { return "\(name) is not in the pool record" }
             if vm.needsStart, vm.health.failures > 1, vm.wait?.isBackOff == true { continue }
+            if vm.needsStart, vm.needs?.disks?.keys.contains(where: lacksHost(mirror:)) == true { continue }
             guard let host = (hosts + clones).first(where: { $0.guests & (1 << UInt64(index)) != 0 }) else {
                 return "\(name) runs nowhere; the record says: \(vm.summary)"
             }
@@ -149,7 +150,8 @@ extension World {
                 return "\(name) runs on \(hostNames[host.index.row]); the record says: \(vm.summary)"
             }
         }
-        return usedMirrors.filter { !$1 }.keys.min().map { "the mirror \($0) has only one current copy" }
+        let degraded = usedMirrors.filter { !$1 && !lacksHost(mirror: $0) }
+        return degraded.keys.min().map { "the mirror \($0) has only one current copy" }
     }
 
     package var areGuestsPlaced: Bool { vmObjection == nil }

@@ -118,7 +118,7 @@ extension World {
     }
 
     func noteManager(of host: SimulatedHost, _ text: String) {
-        if managerLog.count == 200 { managerLog.removeFirst(100) }
+        if managerLog.count == 10_000 { managerLog.removeFirst(5000) }
         managerLog.append((now, hostNames[host.index.row], text))
     }
 
