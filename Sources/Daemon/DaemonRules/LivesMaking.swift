@@ -26,7 +26,7 @@ extension IncarnationsReport {
             host.isHeard = peer.isHeard
             host.mayHaveWithdrawn = peer.mayWithdraw
             host.selfFences = Int(peer.selfFences)
-            host.boot = String(peer.incarnation.boot.rawValue, radix: 16)
+            host.boot = Hexadecimal.text(peer.incarnation.boot.rawValue)
             let signs = [peer.lastHeartbeat, peer.lastSlotChange]
             host.lastSignNanoseconds = signs.compactMap { $0?.nanoseconds }.max()
             hosts.append(host)

@@ -81,7 +81,11 @@ extension TimingReport {
 package enum Hexadecimal {
     /// All digits of `value`, in lower case.
     package static func text<Number: FixedWidthInteger & UnsignedInteger>(_ value: Number) -> String {
-        let digits = String(value, radix: 16)
-        return String(repeating: "0", count: Number.bitWidth / 4 - digits.count) + digits
+        // Avoid `String(_:radix:)`: it is slow above 64 bits, and each status has such numbers.
+        let digits = stride(from: Number.bitWidth - 4, through: 0, by: -4).map { shift in
+            let digit = UInt8(truncatingIfNeeded: value >> shift) & 15
+            return digit + (digit < 10 ? UInt8(ascii: "0") : UInt8(ascii: "a") - 10)
+        }
+        return String(decoding: digits, as: UTF8.self)
     }
 }

@@ -65,21 +65,21 @@ extension LoopPart {
     var errors: [ManagerPart: String] { shared.errors }
 
     // These values are large, so they are changed in place. Do not use `_read`: Swift 6.3 can read what it
-    // yields after that is freed.
+    // yields after that is freed. An inlined getter copies only the field that its caller reads.
     var core: ManagerState? {
-        get { shared.core }
+        @inline(__always) get { shared.core }
         _modify { yield &shared.core }
     }
     var view: ManagerView {
-        get { shared.view }
+        @inline(__always) get { shared.view }
         _modify { yield &shared.view }
     }
     var digest: RecordDigest {
-        get { shared.digest }
+        @inline(__always) get { shared.digest }
         _modify { yield &shared.digest }
     }
     var hypervisor: HypervisorReport {
-        get { shared.hypervisor }
+        @inline(__always) get { shared.hypervisor }
         _modify { yield &shared.hypervisor }
     }
 

@@ -45,7 +45,7 @@ package struct ManagerState: Sendable {
     package private(set) var role = MasterRole.none
     /// The newest liveset that the daemon reported; nil before its first answer.
     @Boxed package private(set) var liveset: LivesetSnapshot?
-    private(set) var areaMonitor = AreaMonitor()
+    @Boxed private(set) var areaMonitor = AreaMonitor()
     /// What operators asked through this host and has no answer yet.
     package private(set) var requests: [HostRequest] = []
     /// The decisions made since they were last taken, for the log.
@@ -67,8 +67,8 @@ package struct ManagerState: Sendable {
     @Boxed private var part: PoolRecord?
     /// The record of this host's local copy, until the host is a member.
     @Boxed private var kept: PoolRecord?
-    private var acknowledged: RecordPayload?
-    private var inFlight: RecordPayload?
+    @Boxed private var acknowledged: RecordPayload?
+    @Boxed private var inFlight: RecordPayload?
     /// The sequence that this host's area has since its last write.
     private var writtenSequence: UInt64 = 0
     /// The numbers of the newest reading that has begun, and of the newest finished reading of all areas.

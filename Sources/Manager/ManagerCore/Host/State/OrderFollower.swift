@@ -68,7 +68,7 @@ package struct OrderFollower: Sendable {
     package private(set) var waiting: [String: String] = [:]
     /// The newest report of each host, which carries the confirmations of migrations.
     var reports: [Int: ManagerReport] = [:]
-    private var liveset: LivesetSnapshot?
+    @Boxed private var liveset: LivesetSnapshot?
     private var hasForgotten: Bool
     /// As in `ManagerReport`.
     private var interruptedSequence: String?
