@@ -60,6 +60,19 @@ def test_a_clone_of_the_share_is_not_the_share(pool):
     within(30, "it writes to the clone", lambda: stale.read_bytes() != content)
 
 
+def test_a_vm_that_has_never_run_does_not_start_on_a_clone(pool):
+    """It has no storage counter yet, so that of a running VM in its directory decides."""
+    neighbour = in_own_directory(pool, "shop").at_work("lab1")
+    finds(neighbour, 20)
+    (disk := neighbour.disk.with_name("new.img")).write_bytes(bytes(512 * 1024))
+    stale = shutil.copytree(disk.parent, pool.shared / "clone") / disk.name
+    pool.inside("lab2", "mount", "--bind", stale.parent, disk.parent)
+    finds(neighbour, disks="failed copied-storage")
+    pool.protect(guest := FileGuest(pool, "new", disk=disk).define("lab2"))
+    assert "on a copy of the VM's storage" in pool.virsh("lab2", "start", guest.uuid, check=False)
+    assert not any(stale.read_bytes())
+
+
 @pytest.mark.pool(shared=True)
 def test_a_running_vm_is_not_migrated_onto_a_replaced_image(pool):
     """rsync puts a copy in the image's place. The emulator writes on to the file that it has open."""

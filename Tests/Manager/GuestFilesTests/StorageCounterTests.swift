@@ -1,3 +1,4 @@
+import FoundationEssentials
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
@@ -57,6 +58,18 @@ final class StorageCounterTests {
         rule.hasChangedHost = true
         #expect(rule.quietTime(modified: 101 * second) < .seconds(2))
         #expect(rule.quietTime(modified: 103 * second) == .seconds(10))
+    }
+
+    @Test("an image whose time lies far in the future becomes quiet all the same")
+    func futureTime() throws {
+        let path = root + "/share/disk"
+        try WholeFile.write([[0]], as: "disk", in: root + "/share")
+        try FileManager.default.setAttributes([.modificationDate: Date() + 86_400], ofItemAtPath: path)
+        let activity = ImageActivity(counters: reader)
+        let rule = ImageActivity.Rule(ranUntil: nil, isKnownImage: false, hasChangedHost: false)
+        let quietTime = try #require(activity.awaitedQuietTime(of: path, rule))
+        BootClock().sleep(until: BootClock().now() + quietTime)
+        #expect(activity.awaitedQuietTime(of: path, rule) == nil)
     }
 
     @Test("a volume that keeps one of its LUNs is no copy")

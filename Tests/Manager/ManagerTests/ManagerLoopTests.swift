@@ -258,6 +258,76 @@ struct ManagerLoopTests {
         #expect(eventually(survivors) { list(survivors[0]) == nil })
     }
 
+    /// Runs `body` on two hosts, once the VM `db` runs on lab1.
+    private func withRunningVM(_ body: (AgreedPool, [TestHost], VMEntry) throws -> Void) throws {
+        let directory = try Self.directoryWithStatefile()
+        defer { try? FileManager.default.removeItem(atPath: directory) }
+        let pool = AgreedPool()
+        pool.view.withLock { $0.members[2] = nil }
+        let hosts = try (0..<2).map {
+            try TestHost(pool, $0, statefile: directory + "/statefile", directory: directory)
+        }
+        var request = Registration.sample(name: "db", memoryMiB: 100, definition: "db /pool/db.img")
+        request.host = 0
+        _ = hosts[0].shared.ask(request, by: "test")
+        var vm: VMEntry? { hosts[1].shared.view.core?.newestRecord?.vm("db") }
+        #expect(eventually(hosts) { vm?.startOrders.first?.isRunning == true })
+        try body(pool, hosts, try #require(vm))
+    }
+
+    @Test(
+        "a survivor reports the storage counters of an absent host, whose own report goes when it is removed"
+    )
+    func countersOfAnAbsentHost() throws {
+        try withRunningVM { pool, hosts, vm in
+            var homes = DiskHomes(host: 0, order: vm.startOrders[0].orderID.number)
+            homes.files["/pool/db.img"] = DiskHomes.File(device: .anonymous)
+            homes.files["/pool/db.img"]?.counter = "first"
+            hosts[0].driver.inspection.homes = [vm.uuid: homes]
+            hosts[0].driver.checks.counters = ["first": 7, "unused": 3]
+            var core: ManagerState? { hosts[1].shared.view.core }
+            func counters(_ row: Int) -> [String: Int64]? { core?.payloads[row]?.report.progress?.counters }
+            #expect(
+                eventually(hosts) {
+                    counters(0)?["first"] == 7 && core?.newestRecord?.vm("db")?.storage.homes == homes
+                }
+            )
+            pool.view.withLock { ($0.members[0], $0.epoch, $0.master) = (nil, 2, 1) }
+            #expect(eventually([hosts[1]]) { core?.role == .acting(epoch: 2) })
+            hosts[1].driver.checks.counters = ["second": 1]
+            #expect(eventually([hosts[1]]) { counters(1)?["second"] == 1 })
+            #expect(counters(1) == ["first": 7, "second": 1])
+        }
+    }
+
+    @Test("many new VMs without results neither lengthen a report nor cost an older VM its pass")
+    func manyPendingVMs() throws {
+        try withRunningVM { _, hosts, vm in
+            let passed = DriverChecks.Dated(.passed, at: BootClock().now())
+            hosts[1].driver.checks.vms[vm.uuid] = DriverChecks.VM(
+                definitionHash: vm.definitionHash,
+                disks: passed,
+                network: passed,
+                start: passed
+            )
+            var core: ManagerState? { hosts[1].shared.view.core }
+            var report: StandbyReport? { core?.payloads[1]?.report.hypervisor?.standby }
+            #expect(eventually(hosts) { report?.results(of: vm).hasPassed == true })
+            for name in (0..<40).map({ "new\($0)" }) {
+                _ = hosts[0].shared.ask(
+                    Registration.sample(name: name, memoryMiB: 1, definition: name),
+                    by: "test"
+                )
+                #expect(eventually(hosts) { core?.newestRecord?.vm(name) != nil })
+            }
+            let version = try #require(core?.newestRecord?.version)
+            #expect(eventually(hosts) { core?.payloads[1]?.report.seen ?? .zero >= version })
+            let (vms, last) = (try #require(core?.newestRecord?.vms), try #require(report))
+            #expect(vms.filter { last.results(of: $0).hasPassed }.map(\.name) == ["db"])
+            #expect(last.exceptions.count <= 32)
+        }
+    }
+
     /// One call from another thread, while this one turns the loops.
     private func call<Command: AdminCommand>(
         _ command: Command,

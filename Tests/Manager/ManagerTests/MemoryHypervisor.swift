@@ -4,11 +4,14 @@ import PoolModel
 
 /// Defines, starts and stops at once, and cannot migrate.
 ///
-/// A definition's first word is its name and UUID.
+/// A definition's first word is its name and UUID, and a word that begins with `/pool/` is its disk.
 final class MemoryHypervisor: HypervisorDriver {
     private var running: [String: Guest] = [:]
     private var stored: [String: String] = [:]
     private var ends: [GuestEnd] = []
+
+    var inspection = Inspection()
+    var checks = DriverChecks()
 
     let summary = "hypervisor in memory"
     let totalMiB = 1000
@@ -17,7 +20,11 @@ final class MemoryHypervisor: HypervisorDriver {
     let revision: Int64? = nil
 
     func needs(of definition: String) -> GuestNeeds {
-        GuestNeeds(uuid: String(definition.prefix { $0 != " " }))
+        var needs = GuestNeeds(uuid: String(definition.prefix { $0 != " " }))
+        for word in definition.split(separator: " ") where word.hasPrefix("/pool/") {
+            needs.disks = [String(word): .write]
+        }
+        return needs
     }
     func accept(_ definition: String, named name: String) -> String { definition }
     func findGuests() -> [String] { [] }
@@ -81,8 +88,6 @@ final class MemoryHypervisor: HypervisorDriver {
     func watchPeers(_ addresses: Set<String>, polling: Set<String>) {}
     func liveDefinition(of guest: PeerGuest, recorded: String) -> LiveDefinition? { nil }
 
-    var inspection: Inspection { Inspection() }
-    var checks: DriverChecks { DriverChecks() }
     func track(counters: [String: Int64]) {}
     func track(segments: SegmentPlan) {}
     var volumes: [String: VolumePlace] { [:] }

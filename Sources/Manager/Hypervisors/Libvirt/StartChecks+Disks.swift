@@ -32,9 +32,11 @@ extension StartChecks {
     var placed: PlacedDisks { PlacedDisks(domain) { try? path(of: $0) } }
 
     /// Why this host must not open the disks; nil if it may.
-    func wrongDisk(_ knowledge: DiskKnowledge) -> HostObstacle? {
+    ///
+    /// Outside a start, the files of a VM that runs here are its disks by definition.
+    func wrongDisk(_ knowledge: DiskKnowledge, isStart: Bool = false) -> HostObstacle? {
         let placed = placed
-        if knowledge.vms[domain.uuid]?.ownRun == nil, let mismatch = placed.mismatch(knowledge) {
+        if isStart || knowledge.vms[domain.uuid]?.ownRun == nil, let mismatch = placed.mismatch(knowledge) {
             return mismatch
         }
         let clash = knowledge.register.clash(placed.files, of: domain.uuid) {

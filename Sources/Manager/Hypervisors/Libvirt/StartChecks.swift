@@ -72,7 +72,9 @@ struct StartChecks {
         try activateDisks(of: order.name)
         if let hold = placed.leftDisk(knowledge) { throw .held(name: order.name, hold) }
         if !order.overrides.trustsRecord {
-            if let wrong = wrongDisk(knowledge) ?? storage.obstacle(to: order, placed, knowledge) {
+            if let wrong = wrongDisk(knowledge, isStart: true)
+                ?? storage.obstacle(to: order, placed, knowledge)
+            {
                 throw .failed(name: order.name, reason: "this host \(wrong)")
             }
             if let hold = hold(knowledge) { throw .held(name: order.name, hold) }
