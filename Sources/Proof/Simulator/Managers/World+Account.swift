@@ -26,6 +26,8 @@ struct TrueAccount {
         let protected: Set<String>
         let victim: SimulatedHost
         let members: [Int: UInt32]
+        /// A host still lacked results, so it ranked last then, and may not at the failover.
+        let hadPendingChecks: Bool
         /// From the victim's last sign of life until all restarts must have ended.
         let limit: Double
         var dueAt: Double
@@ -187,6 +189,9 @@ extension World {
             protected: judgeStandbys(atDeathOf: victim, report),
             victim: victim,
             members: view.liveset?.members ?? [:],
+            hadPendingChecks: view.liveset?.members.keys.contains {
+                view.core?.payloads[$0]?.report.hypervisor?.standby.isPending != false
+            } == true,
             limit: wait + 10,
             dueAt: seconds + wait + 10
         )
@@ -217,7 +222,7 @@ extension World {
         if account.forecast?.protected.contains(vm) == true, host.standby.brokenSince != nil {
             broken("STANDBY", "\(vm) was called protected, and restarts on the broken standby \(host.index)")
         }
-        if target != hostNames[host.index.row] {
+        if target != hostNames[host.index.row], account.forecast?.hadPendingChecks != true {
             broken("WHAT-IF", "\(vm) was promised on \(target), and starts on \(hostNames[host.index.row])")
         }
     }
