@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Measures what a cut and a power loss cost three hosts with one cable each: this build, an earlier one, and Pacemaker with sbd.
 
-usage: Benchmarks/outages.py [--former PROGRAMS] [--plot FILE.svg] [--throughput | --wake-up nbd|nfs] PROGRAMS      (root)
+usage: Benchmarks/outages.py [--former PROGRAMS] [--plot FILE.svg] [--restart | --throughput | --wake-up nbd|nfs] PROGRAMS      (root)
 
 The free cut grows in steps of 1 s, each tried twice, until a host is reset. The restart time is the median of three power losses.
+--restart measures only that time, five times for each of the two builds, in this build's lab.
 Holdfast's statefile is on NFS. sbd's disk is a block device, which stalls with the cable. --throughput needs iperf3.
 --wake-up takes the switch away for 100 s and for 200 s, and measures from its return to a guest's next write. The disk is on NBD through
 QEMU's client, or on the kernel's NFS in two emulated machines.
@@ -23,6 +24,7 @@ from lab.boards import ADDRESS
 from lab.cables import GatedCable, cables
 from lab.commands import expect, happens, run, within
 from lab.counting_guest import make_disk
+from lab.crowd import MixedBuilds
 from lab.gated_machines import STORAGE_MODULES, Host, make_pool, wait_for_gates
 from lab.guest import FileGuest
 from lab.machines import Bench, start_ganesha
@@ -91,6 +93,21 @@ def measure(number, kind, programs, profile, first_cut):
     figures = free_cut(new_pool, first_cut), times
     print(kind.__name__, programs, profile, figures, file=sys.stderr, flush=True)
     return figures
+
+
+class MixedHoldfast(MixedBuilds, Holdfast):
+    def is_whole(self):
+        """It asks only what every build can answer."""
+        return all(map(self.is_well, self.hosts))
+
+
+def restart_times(programs, former):
+    def times(name, product):
+        return sorted(restart_time(lambda: MixedHoldfast(programs, name, product, profile="default", readmits=True)) for _ in range(5))
+    with ThreadPoolExecutor() as threads:
+        new, old = threads.map(times, ("outnew", "outold"), (programs, former))
+    print(f"power loss to restart: {new[2]:.1f} s ({new[0]:.1f} to {new[4]:.1f}), earlier {old[2]:.1f} s ({old[0]:.1f} to {old[4]:.1f}),"
+          f" ratio {new[2] / old[2]:.2f}")
 
 
 def throughput(programs):
@@ -173,11 +190,14 @@ def plot(figures, path):
 parser = argparse.ArgumentParser(usage=__doc__)
 for option in "--former", "--plot", "programs":
     parser.add_argument(option)
+parser.add_argument("--restart", action="store_true")
 parser.add_argument("--throughput", action="store_true")
 parser.add_argument("--wake-up", choices=["nbd", "nfs"])
 arguments = parser.parse_args()
 if arguments.wake_up:
     sys.exit(wake_up(arguments.wake_up, [arguments.programs, *filter(None, [arguments.former])]))
+if arguments.restart:
+    sys.exit(restart_times(arguments.programs, arguments.former))
 if arguments.throughput:
     sys.exit(throughput(arguments.programs))
 systems = {"Holdfast, default": (Holdfast, arguments.programs, "default", 10), "Holdfast, fast": (Holdfast, arguments.programs, "fast", 2),

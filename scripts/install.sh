@@ -79,6 +79,7 @@ install_files() {
     install -D -m 755 integrations/libvirt/holdfast "$hook"
     install -D -m 644 integrations/ssh/holdfast.conf "$ssh_settings"
     install -D -m 755 -t "$root/libexec/holdfast" integrations/drbd/drbd-handler
+    install -D -m 644 -t "$root/lib/udev/rules.d" integrations/udev/59-holdfast-mirrors.rules
     install -D -m 644 integrations/firewall/holdfast.ufw "$ufw_profile"
     install -D -m 644 integrations/firewall/holdfast.xml "$firewalld_service"
     install -D -m 755 packaging/package-step "$root/libexec/holdfast/package-step"
@@ -123,6 +124,7 @@ remove_files() {
     rm -f "$root"/libexec/holdfast/{package-step,holdfast-ceph,drbd-handler}
     rmdir "$root/libexec/holdfast" 2>/dev/null || true
     rm -f "$root/lib/sysusers.d/holdfast.conf" "$root/lib/systemd/catalog/holdfast.catalog"
+    rm -f "$root/lib/udev/rules.d/59-holdfast-mirrors.rules"
     for file in docs/reference/man/*.[1-8]; do rm -f "$root/share/man/man${file##*.}/$(basename "$file")"; done
     rm -f "$root"/share/holdfast/{holdfast.rules.yml,holdfast.dashboard.json,alerts.md}
     rmdir "$root/share/holdfast" 2>/dev/null || true

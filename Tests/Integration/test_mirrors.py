@@ -11,9 +11,10 @@ import time
 
 import pytest
 
-from lab import TREE, happens, wait_for, within
+from lab import TREE, happens, run, wait_for, within
 from lab.counting_guest import emulator_of
 from lab.gated_machines import FIRST_QUEUE, SECOND_QUEUE, UNDER_QEMU
+from lab.linux import unpack
 from lab.machines import Bench
 from lab.mirrors import PackagedPair, Pair, WireGuardPair, boot, page_commands
 from lab.sites import MachineSite
@@ -138,6 +139,70 @@ def migration(pair, first, second):
     within(10, "DRBD refuses two primaries again", lambda: "two-primaries" not in second.shell("drbdsetup show all"))
 
 
+# --- Partial failures
+
+def stalls(pair, since):
+    """The pauses of the guest's writes of more than 3 s, up to now."""
+    times = [since, *(at for at, _, _ in pair.web.reports() if at > since), time.time()]
+    return [later - earlier for earlier, later in zip(times, times[1:]) if later - earlier > 3]
+
+
+def primarys_disk_hangs(pair, first, second):
+    begun = time.time()
+    pair.hang_disk(first)
+    restarts_on(pair, second)
+    assert max(stalls(pair, begun)) < 60
+    assert not first.is_on(), "only a reset ends the emulator"
+    boot(first)
+
+
+def secondarys_disk_hangs(pair, first, second):
+    begun, emulator = time.time(), emulator_of(first, "web")
+    pair.hang_disk(second)
+    says(first, f"the disk of {second.name}")
+    pair.web.wait_for_write()
+    time.sleep(30)
+    stall, = stalls(pair, begun)
+    assert stall < 15 and emulator_of(first, "web") == emulator
+    recorded = pair.last_outage()
+    assert abs(recorded - stall) < 4, f"the history has {recorded} s of {stall:.0f} s"
+
+
+def link_drops_large_frames(pair, first, second):
+    """Heartbeats, and DRBD's handshake and pings, are small enough to pass."""
+    pair.strike("""nft 'add table bridge mtu; add chain bridge mtu between { type filter hook forward priority 0; };
+        add rule bridge mtu between ip protocol tcp meta length > 1400 drop'""", "nft delete table bridge mtu")
+    begun = time.time()
+    # This stands for one larger write of the guest, whose own writes have 512 bytes.
+    first.shell(f"(dd if=/dev/zero of=/dev/drbd{pair.minor} oflag=direct bs=64k seek=16 count=1 status=none &)")
+    says(second, "large ones do not")
+    time.sleep(45)
+    stall, = stalls(pair, begun)
+    assert stall < 15
+
+
+def reader_stays_on_the_former_host(pair, first, second):
+    """A backup, for example, has the device open during a migration. The failover waits for it, as the status has said."""
+    first.shell(f"(sleep 3000 </dev/drbd{pair.minor} >/dev/null 2>&1 & echo $! >/run/reader)")
+    first.shell("holdfast vm migrate web")
+    says(second, f"held open by sleep (process {first.shell('cat /run/reader')})")
+    second.power_off()
+    says(first, "held open by sleep", "why web")
+    first.shell("kill $(cat /run/reader)")
+    restarts_on(pair, first)
+    boot(second)
+
+
+def start_by_hand_waits_for_a_slow_mirror(pair, first, second):
+    first.shell("virsh shutdown web")
+    shows(pair, first, "Secondary/Secondary")
+    first.shell("""mv /sbin/drbdsetup /sbin/drbdsetup.real && printf '#!/bin/sh\\n[ $1 != primary ] || sleep 15; exec /sbin/drbdsetup.real "$@"\\n'
+        >/sbin/drbdsetup && chmod +x /sbin/drbdsetup""")
+    first.shell("virsh start web")
+    first.shell("mv /sbin/drbdsetup.real /sbin/drbdsetup")
+
+
+PARTIAL = [primarys_disk_hangs, secondarys_disk_hangs, link_drops_large_frames, reader_stays_on_the_former_host]
 SINGLE = [primary_dies, secondary_dies, link_is_cut, hosts_lose_each_other, primary_is_cut_off, statefile_is_away, secondary_is_taken_down,
           secondary_loses_its_disk, primary_loses_its_disk, disk_is_replaced, managers_crash, migration]
 
@@ -561,6 +626,64 @@ def test_the_page_and_single_faults(pool):
     play(Pair(pool), *SINGLE)
 
 
+@FIRST_QUEUE
+def test_partial_failures(pool):
+    play(Pair(pool), *PARTIAL, start_by_hand_waits_for_a_slow_mirror)
+
+
+class LargeSectorPair(Pair):
+    modules = f"{Pair.modules} loop"
+
+    def use_large_sectors(self, host):
+        host.shell("""vgremove --yes vg0 && pvremove ${DISK}c && losetup --sector-size 4096 --offset 4M /dev/loop0 ${DISK}c
+            && vgcreate vg0 /dev/loop0""")
+
+
+@SECOND_QUEUE
+def test_a_disk_with_other_sectors_is_refused(pool):
+    """On Linux 6.12, the first write of 512 bytes would detach that copy."""
+    pair = LargeSectorPair(pool, count=3)
+    first, second, third = pair.first, pair.second, pair.hosts[2]
+    pair.use_large_sectors(third)
+    refuses(first, f"those of {third.name} of 4096", f"holdfast vm move-disk web --mirror {third.name} --volume-group vg0")
+    second.shell(f"kill -STOP $(pidof holdfast-manager); drbdsetup down holdfast-{pair.minor}")
+    pair.use_large_sectors(second)
+    second.shell("kill -CONT $(pidof holdfast-manager)")
+    says(first, "has sectors of 4096 bytes, and the mirror has 512")
+    pair.web.wait_for_write()
+
+
+class UdevPair(Pair):
+    """Its hosts have Debian's udev and mdadm on a fourth disk."""
+
+    modules = f"{Pair.modules} loop raid1"
+
+    def make_host(self, number, disk):
+        if not (archive := self.site.work / "extra.tar").exists():
+            unpack("udev mdadm", self.site.work, "extra")
+            run("tar", "-C", self.site.work / "extra", "-cf", archive, ".")
+        return super().make_host(number, disk, f"ubddr={archive}")
+
+
+def guest_has_an_md_array(pair, first, second):
+    for host in pair.hosts:
+        host.shell("tar -C / --keep-directory-symlink -xf ${DISK}d")
+    # The member's superblock is in the second block of 4 KiB, which the lab's guest does not use.
+    first.shell(f"""truncate -s 8M /tmp/member && losetup /dev/loop0 /tmp/member
+        && mdadm --create /dev/md0 --run --homehost=web --metadata=1.2 --level=1 --raid-devices=1 --force /dev/loop0 && mdadm --stop /dev/md0
+        && dd if=/tmp/member of=/dev/drbd{pair.minor} oflag=direct bs=4k skip=1 seek=1 count=1""")
+    second.shell(": >/etc/lvm/lvm.conf; echo '/lib/systemd/systemd-udevd --daemon' >>/etc/lab-boot; sync")
+    secondary_dies(pair, first, second)
+    pair.wait_until_protected()
+    assert "DM_NAME" in second.shell(f"udevadm info /dev/{pair.volume}"), "udev has seen the volume"
+    assert "md1" not in second.shell("cat /proc/mdstat")
+
+
+@SECOND_QUEUE
+def test_a_host_does_not_assemble_the_array_of_a_guest(pool):
+    play(UdevPair(pool), guest_has_an_md_array)
+
+
 @SECOND_QUEUE
 def test_two_faults(pool):
     play(Pair(pool), cut_without_statefile, only_copy_dies, only_copy_loses_the_statefile, unrecorded_disk_loss, diskless_primary_is_cut,
@@ -605,7 +728,7 @@ def test_a_distant_statefile(pool):
 
 @pytest.mark.soak
 def test_fifty_random_faults(pool, pytestconfig):
-    play(Pair(pool), *random.Random(pytestconfig.getoption("--seed")).choices(SINGLE, k=50))
+    play(Pair(pool), *random.Random(pytestconfig.getoption("--seed")).choices(SINGLE + PARTIAL, k=50))
 
 
 @pytest.mark.soak

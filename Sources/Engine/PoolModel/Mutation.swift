@@ -399,6 +399,12 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case openFilesIgnored
         /// [OWN-6] A guest goes on with the copy of its disk before the pool record has it.
         case diskSwitchNotRecorded
+        /// [MIRROR-11] A primary waits for a peer that hangs.
+        case hungPeerKept
+        /// [MIRROR-11] A primary connects again at once to a peer that it has dropped.
+        case hungPeerRejoins
+        /// [MIRROR-11] A guest stays on a host whose disk hangs.
+        case hungDiskKept
         /// [MIRROR-1] A host writes alone before the statefile has its claim.
         case mirrorClaimUnrecorded
         /// [MIRROR-1] A host writes alone although its peer has claimed that.

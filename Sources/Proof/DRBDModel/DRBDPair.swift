@@ -198,6 +198,10 @@ package struct DRBDPair: Hashable, Sendable {
             noticeCut(own)
             return !isLinked || compareDisks()
         case .connect: if self[own].link == .off { self[own].link = .connecting }
+        case .disconnect:
+            cut()
+            noticeCut(own)
+            self[own].link = .off
         case .promote(let besidePeer):
             if self[own].link != .connected, self[own].disk == .upToDate,
                 sides[own].isPermitted || self[own].isAhead

@@ -111,9 +111,7 @@ final class SimulatedHost {
     var guests: UInt64 = 0
     var hypervisor: SimulatedHypervisor?
     var standby = StandbyFaults()
-    /// The disk below its mirrors fails, or only their link does.
-    var hasBadVolumes = false
-    var hasCutMirrors = false
+    var mirrorFaults: Set<SimulatedMirror.Fault> = []
     var manager: ManagerRun?
     /// What the host's managers' services have saved, by name.
     var serviceFiles: [String: ServiceFile] = [:]

@@ -113,6 +113,7 @@ extension World {
     // MARK: Landing
 
     func noteSlotLanding(_ host: SimulatedHost, isLate: Bool) {
+        if isLate { reviseForecast(atLateWriteOf: host) }
         guard isLate || settings.tracesChatter else { return }
         let landed = disk(of: host).slot(of: host.index).slot
         note(.slotLanded(sequence: landed.sequence, landed.phase, landed.epoch), on: host)

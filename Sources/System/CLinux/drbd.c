@@ -12,7 +12,7 @@
 
 enum { CONTEXT = 2, RESOURCE = 2, OWN_ADDRESS = 3, PEER_ADDRESS = 4 };
 enum { LINK = 5, SECRET = 1, HMAC = 2, PROTOCOL = 6 };
-enum { CONNECT_INTERVAL = 7, PING_INTERVAL = 9, PING_TIMEOUT = 10 };
+enum { CONNECT_INTERVAL = 7, TIMEOUT = 8, PING_INTERVAL = 9, PING_TIMEOUT = 10, KO_COUNT = 13 };
 enum { PROTOCOL_C = 3, FIRST_ERROR = 102, TEXT_LIMIT = 63 };
 
 struct message {
@@ -84,6 +84,8 @@ int hf_drbd_link(int request, const char *resource, const struct hf_address *own
     append(&message, CONNECT_INTERVAL, &times.connect_interval, 4);
     append(&message, PING_INTERVAL, &times.ping_interval, 4);
     append(&message, PING_TIMEOUT, &times.ping_timeout, 4);
+    append(&message, TIMEOUT, &times.timeout, 4);
+    append(&message, KO_COUNT, &times.ko_count, 4);
     end_nest(&message, nest);
     int result = exchange(&message), code = message.words[1];
     return result < 0 ? result : code > 0 && code < FIRST_ERROR ? 0 : code == 0 ? -EPROTO : abs(code);

@@ -15,8 +15,16 @@ package enum DRBDCalls {
         isNew: Bool
     ) throws(ToolFailure) {
         var (own, peer) = (own.native, peer.native)
-        // A dead peer is noticed within 7 s; the timeout is in tenths of a second.
-        let times = hf_drbd_times(connect_interval: 3, ping_interval: 3, ping_timeout: 20)
+        // A dead peer is noticed within 7 s; both timeouts are in tenths of a second. Keep `timeout` short,
+        // because a disconnect waits for it (findings/drbd-forced-disconnect-waits.sh).
+        // With `ko_count`, DRBD itself still waits 42 s for a peer that hangs.
+        let times = hf_drbd_times(
+            connect_interval: 3,
+            ping_interval: 3,
+            ping_timeout: 20,
+            timeout: 15,
+            ko_count: 28
+        )
         let request = Int32(isNew ? HF_DRBD_CONNECT : HF_DRBD_CHANGE_LINK)
         // Both texts and both addresses are only read, during the call.
         let result = unsafe hf_drbd_link(request, resource, &own, &peer, secret, times)

@@ -32,7 +32,10 @@ package struct VolumeGroup {
     /// Makes sure that a volume exists, is active, and has at least this size.
     package func provide(_ volume: String, bytes: Int) throws(ToolFailure) {
         guard let present = volumes[volume] else {
-            try LogicalVolume.run(["lvcreate", "-L\(bytes)b", "-n\(volume)", name, "--yes"])
+            // Keep it inactive at a boot: the initrd has no rule that keeps mdadm away from a guest's data.
+            try LogicalVolume.run([
+                "lvcreate", "-L\(bytes)b", "-n\(volume)", name, "--yes", "--setautoactivation=n",
+            ])
             return
         }
         try LogicalVolume.run(["lvchange", "-ay", "\(name)/\(volume)"])
@@ -43,16 +46,29 @@ package struct VolumeGroup {
         try LogicalVolume.run(["lvrename", name, volume, new])
     }
 
+    /// The logical sector size of an active volume, in bytes.
+    package static func sectorBytes(of path: String) throws(SystemError) -> Int {
+        Int(try sizes(of: try Descriptor.open(path, .read), path).sector)
+    }
+
+    private static func sizes(of device: borrowing Descriptor, _ path: String) throws(SystemError) -> (
+        bytes: UInt64, sector: UInt32
+    ) {
+        var (bytes, sector): (UInt64, UInt32) = (0, 0)
+        // The call fills in both numbers.
+        let result = unsafe hf_block_size(device.number, &bytes, &sector)
+        guard result == 0 else { throw SystemError("ioctl(BLKGETSIZE64)", path, result: result) }
+        return (bytes, sector)
+    }
+
     /// Zeroes an active volume from `offset` on, for about a second.
     ///
     /// Returns where to go on; nil at the volume's end. The corresponding C function is `ioctl(BLKZEROOUT)`.
     package static func zero(_ path: String, from offset: Int) throws(SystemError) -> Int? {
         let device = try Descriptor.open(path, .write)
         let deadline = BootClock().now() + .seconds(1)
-        var (bytes, block): (UInt64, UInt32) = (0, 0)
-        // The call fills in both numbers.
-        var result = unsafe hf_block_size(device.number, &bytes, &block)
-        guard result == 0 else { throw SystemError("ioctl(BLKGETSIZE64)", path, result: result) }
+        let bytes = try sizes(of: device, path).bytes
+        var result: Int32 = 0
         var next = UInt64(offset)
         while result == 0, next < bytes, next == offset || BootClock().now() < deadline {
             let count = min(bytes - next, 32 << 20)

@@ -84,7 +84,7 @@ class ReportingGuest:
 class Pair:
     """The pool of docs/start/two-hosts.md. Its hosts are user-mode kernels."""
 
-    address, patience, programs = ADDRESS, 120, ("holdfast",)
+    address, patience, programs, modules = ADDRESS, 120, ("holdfast",), MODULES
 
     def __init__(self, site, count=2):
         self.site, self.statefile, self.repairs = site, f"nfs://{self.address}{start_ganesha(site)}", []
@@ -97,8 +97,8 @@ class Pair:
         self.hosts[0].shell("holdfast pool set host-crash-window=off")
         self.wait_until_protected()
 
-    def make_host(self, number, disk):
-        return UserModeHost(self.site, f"host{number}", number, f"ubdc={disk}", modules=MODULES)
+    def make_host(self, number, disk, *options):
+        return UserModeHost(self.site, f"host{number}", number, f"ubdc={disk}", *options, modules=self.modules)
 
     def make_hosts(self, disks):
         self.hosts = [self.make_host(number, disk) for number, disk in disks.items()]
@@ -182,6 +182,17 @@ class Pair:
     def break_disk(self, host):
         host.shell(f"dmsetup wipe_table /dev/{self.volume}")
         self.repairs.append(lambda: host.is_on() and host.shell(f"lvchange --refresh {self.volume}"))
+
+    def hang_disk(self, host):
+        """Requests for both volumes wait, and none fails."""
+        each = f"for volume in {self.volume} {self.volume}-meta; do dmsetup %s /dev/$volume; done"
+        host.shell(each % "suspend --nolockfs")
+        self.repairs.append(lambda: host.is_on() and host.shell(each % "resume", check=False))
+
+    def last_outage(self):
+        """Its length in seconds, as the history has it."""
+        outage = self.ask("history")["outages"][-1]
+        return outage["ended"]["latest"] - outage["began"]["latest"]
 
     def mend(self):
         while self.repairs:

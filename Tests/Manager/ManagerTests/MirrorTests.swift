@@ -55,6 +55,56 @@ struct MirrorTests {
         #expect(side.actions(for: mirror, on: "lab1", rule, guest: nil) == [.skipFirstSync])
     }
 
+    @Test("a mirror between different sector sizes never becomes ready")
+    mutating func sectors() throws {
+        pool.record.updateMirror(path) { $0.stage = .creating }
+        for (host, bytes) in [512, 4096].enumerated() {
+            pool.reports[host]?.hypervisor?.mirrors?[path]?.device.sectorBytes = bytes
+        }
+        pool.decide(&decider)
+        #expect(try status.mirror.stage == .creating)
+        #expect(try pool.transaction.refusal(ofStage: status.mirror)?.contains("lab2 of 4096") == true)
+        pool.reports[0]?.hypervisor?.mirrors?[path]?.device.sectorBytes = 4096
+        pool.decide(&decider)
+        #expect(try status.mirror.stage == .ready && status.mirror.sectorBytes == 4096)
+    }
+
+    @Test("a device that is held open is a warning, and forbids no start")
+    mutating func heldOpen() throws {
+        pool.reports[1]?.hypervisor?.mirrors?[path]?.partialFailure = .heldOpen
+        #expect(try status.warning(on: "lab2")?.details["fault"] == "heldOpen")
+        #expect(try status.obstacle(on: "lab2") == nil)
+    }
+
+    /// What a primary in sync makes of 30 s, in which `line` gives its counters for each second.
+    private func progress(_ line: (Int) -> String) throws -> MirrorProgress {
+        var progress = MirrorProgress()
+        for second in 0..<30 {
+            let text =
+                "123456: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----\n  " + line(second)
+            progress.observe(
+                try #require(DRBD.counters(in: text)[path]),
+                of: try #require(DRBD.devices(in: text)[path]),
+                now: MonotonicInstant(nanoseconds: 0) + .seconds(Double(second))
+            )
+        }
+        return progress
+    }
+
+    @Test("a disk or a peer hangs only if it completes nothing [MIRROR-11]")
+    func hangs() throws {
+        func hung(_ line: (Int) -> String) throws -> [Bool] {
+            try [progress(line).isDiskHung, progress(line).isPeerHung]
+        }
+        #expect(try hung { _ in "ns:8 dw:8 lo:0 pe:0" } == [false, false])
+        #expect(try hung { "ns:\($0) dw:\($0) lo:16 pe:16" } == [false, false])
+        #expect(try hung { "ns:\($0 / 5) dw:\($0 / 15) lo:1 pe:0" } == [false, false])
+        #expect(try hung { "ns:\($0 / 5) dw:\($0) lo:0 pe:1" } == [false, false])
+        #expect(try hung { "ns:\($0) dw:8 lo:\($0) pe:0" } == [true, false])
+        #expect(try hung { "ns:\($0) dw:\($0) lo:0 pe:\($0)" } == [false, true])
+        #expect(try hung { _ in "ns:8 dw:8 lo:1 pe:1" } == [false, false])
+    }
+
     @Test("only its two hosts can start the VM")
     func pair() throws {
         #expect(try status.state == .current && status.obstacle(on: "lab2") == nil)

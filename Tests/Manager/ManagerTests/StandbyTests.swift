@@ -105,6 +105,21 @@ struct StandbyTests {
         #expect(full.pool.place("db") == 1)
     }
 
+    @Test("a host with a failed check does not get the VM only because it reports first")
+    func firstToReport() {
+        var lab = healthy()
+        lab.pool.reports[1]?.hypervisor?.standby.testDomain = .failed(.cannotStartDomains(error: "no log"))
+        let late = lab.pool.reports[2]
+        lab.pool.remove(0)
+        lab.pool.certify(0)
+        (lab.pool.reports[2], lab.decider) = (late, lab.decider.inNextView)
+        lab.wait(1)
+        #expect(lab.pool.place("db") == nil)
+        lab.pool.reports[2]?.epoch = lab.pool.liveset.epoch
+        lab.wait(1)
+        #expect(lab.pool.place("db") == 2)
+    }
+
     @Test("VMs that must run together are at risk, and are tried, if each has failed on another host")
     func group() throws {
         var lab = RunningPool(["db": (0, 100), "web": (0, 100)])

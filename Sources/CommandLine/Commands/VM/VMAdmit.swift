@@ -25,6 +25,8 @@ struct VMAdmit: ParsableCommand {
     /// Only a domain that is unrelated to the pool needs no approval from the manager.
     func run() throws {
         let deadline = BootClock().now() + StartHook.limit - .seconds(0.5)
+        // A manager that has said "not yet" ends the wait itself, and may be opening a mirror.
+        let latest = BootClock().now() + StartHook.mirrorLimit + .seconds(1)
         let domain = HookDomain.fromStandardInput()
         let finding = HookLists(folder: lists).finding(about: domain, uuid: uuid)
         let silenceEnds = finding == .unrelated ? BootClock().now() + StartHook.unrelatedLimit : deadline
@@ -33,10 +35,10 @@ struct VMAdmit: ParsableCommand {
         do throws(CommandFailure) {
             let attempt = StartAttempt(definition: domain.text, isIncoming: incoming, isAllowed: allowed)
             var status = try ask(VMAdmitCommand(uuid: uuid, attempt), until: silenceEnds)
-            for _ in Polling(for: StartHook.limit, every: .milliseconds(100)) {
+            for _ in Polling(for: latest - BootClock().now(), every: .milliseconds(100)) {
                 guard status.state == .pending else { return }
                 refusal = status.answers?.values.first?.text
-                let end = refusal == nil ? silenceEnds : deadline
+                let end = refusal == nil ? silenceEnds : latest
                 guard BootClock().now() < end else { break }
                 status = try ask(RequestStatusCommand(id: status.id), until: end)
             }

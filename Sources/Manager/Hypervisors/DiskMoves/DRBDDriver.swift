@@ -33,10 +33,15 @@ package final class DRBDDriver: MirrorDriver, Sendable {
         for (path, device) in all {
             all[path]?.isSplit = DRBDResource.isSplit(path, device)
             all[path]?.bytes = DRBD.bytes(of: path)
+            if device.disk != .diskless, device.disk != .unknown {
+                all[path]?.sectorBytes = DRBD.sectorBytes(of: path)
+            }
             all[path]?.formerKey = DRBDResource.formerKey(of: path, present: key())
         }
         return all
     }
+
+    package func counters() -> [String: MirrorCounters] { DRBD.counters() }
 
     package func permit(_ mirror: DiskMirror, _ isPermitted: Bool) -> Bool {
         (try? DRBDResource(mirror).permit(isPermitted)) != nil
@@ -73,6 +78,7 @@ package final class DRBDDriver: MirrorDriver, Sendable {
         case .attach(let mayCreate): try resource.attach(mayCreate: mayCreate)
         // Ask for the key first, so that a rotation in between is noticed.
         case .connect: try resource.connect(key: key(), ends(mirror))
+        case .disconnect: try resource.disconnect()
         case .renewSecret: try resource.renewSecret(key: key(), ends(mirror))
         case .promote(let besidePeer): try resource.promote(besidePeer: besidePeer)
         case .demote: try resource.demote()

@@ -58,6 +58,8 @@ package struct DiskMirror: Codable, Hashable, Sendable {
     package var bytes: Int
     /// The size when the mirror was made; a copy or a resync overwrites so much of each new volume.
     package let initialBytes: Int
+    /// The logical sector size of both disks, in bytes; nil until both hosts have reported it.
+    package var sectorBytes: Int?
     package var stage = Stage.creating
     package var choice: Choice?
     /// Why the mirror has not grown.

@@ -5,6 +5,9 @@ package protocol MirrorDriver: AnyObject {
     /// What the kernel says now, by path; nil if it cannot be asked.
     func devices() -> [String: MirrorDevice]?
 
+    /// The present counters of each device, by path.
+    func counters() -> [String: MirrorCounters]
+
     /// Sets whether DRBD's fence handler succeeds; false if that has failed.
     func permit(_ mirror: DiskMirror, _ isPermitted: Bool) -> Bool
 
@@ -27,7 +30,11 @@ package enum MirrorAction: Hashable, Sendable {
     /// Gives DRBD this host's volume, or with `mayCreate` a blank one if that is missing.
     case attach(mayCreate: Bool)
     /// Waits for the peer, at the present addresses and with the present key.
+    ///
+    /// A primary without a link first tests that large packets reach the peer, and fails if they do not.
     case connect
+    /// Ends the connection, so that DRBD does not connect again by itself.
+    case disconnect
     /// Gives the link the secret from the present key, and keeps its connection.
     case renewSecret
     case promote(besidePeer: Bool)
@@ -45,6 +52,19 @@ package enum MirrorAction: Hashable, Sendable {
     /// Takes the new size, and tells the domain with this UUID.
     case resize(uuid: String)
     case remove
+}
+
+/// DRBD's counts of requests on one side of a mirror, from /proc/drbd.
+package struct MirrorCounters: Hashable, Sendable {
+    /// The requests that the local disk has not completed, and those that the peer has not answered.
+    package var atDisk = 0
+    package var atPeer = 0
+    /// It changes whenever the local disk completes a read or a write.
+    package var diskWork = 0
+    /// How much was sent to the peer, in KiB.
+    package var sent = 0
+
+    package init() {}
 }
 
 /// One side of a mirror as its kernel sees it; the default is a device that is not set up.
@@ -92,6 +112,8 @@ package struct MirrorDevice: Codable, Hashable, Sendable {
     package var resyncPercent: Int?
     /// The device's present size; nil if that is not known.
     package var bytes: Int?
+    /// The logical sector size of the local disk, in bytes; nil without a disk.
+    package var sectorBytes: Int?
     package var formerKey: FormerKey?
 
     package init() {}

@@ -64,7 +64,7 @@ package indirect enum HostObstacle: Codable, Explained {
 
     /// What is wrong with a host's copy of a mirrored disk.
     package enum MirrorFault: String, Codable, Sendable {
-        case noCopy, notReported, notChosen, unusable, incomplete, older, undecided
+        case noCopy, notReported, notChosen, unusable, hung, heldOpen, incomplete, older, undecided
     }
 
     /// The check that this obstacle fails; nil if the host is not eligible in the first place.
@@ -306,6 +306,8 @@ extension HostObstacle.MirrorFault {
         case .notReported: "has not reported on its copy of \(disk)"
         case .notChosen: "has the copy of \(disk) that was not chosen"
         case .unusable: "cannot use its copy of \(disk)"
+        case .hung: "has a hanging disk below its copy of \(disk)"
+        case .heldOpen: "cannot start the VM while another program has its mirror of \(disk) open"
         case .incomplete: "has an incomplete copy of \(disk)"
         case .older: "has an older copy of \(disk) than \(peer)"
         case .undecided: "cannot tell without \(peer) whether its copy of \(disk) is current"

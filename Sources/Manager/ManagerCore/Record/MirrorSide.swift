@@ -2,6 +2,25 @@ package import ManagerAPI
 
 /// What one host reports of a `DiskMirror`; its claim outlives its manager and its boot ([MIRROR-1]).
 package struct MirrorSide: Codable, Hashable, Sendable {
+    /// A partial failure, which DRBD's own states do not show.
+    enum PartialFailure: String, Codable, Sendable {
+        case diskHung
+        /// Writes have waited too long for the peer, and the link stays down for a while.
+        case peerDropped
+        /// A program other than the VM keeps the device from becoming a secondary.
+        case heldOpen
+
+        func message(host: String, peer: String) -> String {
+            switch self {
+            case .diskHung: "the disk of \(host) hangs"
+            case .peerDropped:
+                "writes have waited too long for \(peer), so \(host) has disconnected for a while; check the disk of"
+                    + " \(peer), and the MTU of the link"
+            case .heldOpen: "a program on \(host) holds the device open"
+            }
+        }
+    }
+
     package var claim: MirrorClaim
     /// Tells this claim from earlier ones of the host.
     var token = ""
@@ -19,6 +38,7 @@ package struct MirrorSide: Codable, Hashable, Sendable {
     var choice: UInt32?
     /// Why an action that is still needed has failed.
     var failure: String?
+    var partialFailure: PartialFailure?
     /// As in `MirrorReport.Copy`.
     var equalAt: Int64?
     var usedAt: Int64?

@@ -23,11 +23,25 @@ struct MirrorStatus {
         return .mirror(disk: mirror.device, peer: mirror.peer(of: host), fault: fault, error: error)
     }
 
+    /// Why a start on `host` would have to wait.
+    ///
+    /// It forbids no order: the start is what thaws the device, so that the other program can end.
+    func warning(on host: String) -> HostObstacle? {
+        guard let side = sides[host], side.partialFailure == .heldOpen else { return nil }
+        return .mirror(
+            disk: mirror.device,
+            peer: mirror.peer(of: host),
+            fault: .heldOpen,
+            error: side.failure
+        )
+    }
+
     private func fault(on host: String) -> HostObstacle.MirrorFault? {
         let peer = mirror.peer(of: host)
         guard mirror.hosts.contains(host) else { return .noCopy }
         guard let own = sides[host] else { return .notReported }
         guard mirror.choice?.host != peer else { return .notChosen }
+        guard own.partialFailure != .diskHung else { return .hung }
         let rule = MirrorRule(mirror, on: host, own: own, peer: sides[peer])
         guard !rule.mayStart else { return nil }
         switch own.device.disk {
@@ -49,7 +63,8 @@ struct MirrorStatus {
         let devices = sides.values.map(\.device)
         guard !devices.contains(where: \.isSplit) else { return .split }
         guard devices.count(where: { $0.link == .connected && $0.disk != .diskless }) == 2,
-            devices.contains(where: { $0.disk == .upToDate })
+            devices.contains(where: { $0.disk == .upToDate }),
+            !sides.values.contains(where: { $0.partialFailure == .diskHung })
         else { return .degraded }
         return sides.values.allSatisfy { $0.device.isInSync && $0.claim == .shared } ? .current : .resyncing
     }
@@ -81,8 +96,13 @@ struct MirrorStatus {
                 : "the copy on \(mirror.hosts[times[0] > times[1] ? 0 : 1]) was in use last"
         case .degraded:
             let obstacles = mirror.hosts.compactMap { host in obstacle(on: host).map { "\(host) \($0)" } }
-            let hasDisks = sides.values.allSatisfy { $0.device.disk != .diskless }
-            return (obstacles + (hasDisks ? [failures.first ?? cut] : [])).joined(separator: "; ")
+            let hasDisks = sides.values.allSatisfy {
+                $0.device.disk != .diskless && $0.partialFailure != .diskHung
+            }
+            let drop = mirror.hosts.first { sides[$0]?.partialFailure == .peerDropped }.map {
+                MirrorSide.PartialFailure.peerDropped.message(host: $0, peer: mirror.peer(of: $0))
+            }
+            return (obstacles + (hasDisks ? [drop ?? failures.first ?? cut] : [])).joined(separator: "; ")
         }
     }
 }

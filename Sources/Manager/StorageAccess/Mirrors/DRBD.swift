@@ -19,10 +19,21 @@ package enum DRBD {
     /// All devices by their paths; nil if the kernel cannot be asked.
     ///
     /// It does not block.
-    package static func devices() -> [String: MirrorDevice]? {
+    package static func devices() -> [String: MirrorDevice]? { statusText().map(devices(in:)) }
+
+    /// The counters of all devices by their paths; it does not block.
+    package static func counters() -> [String: MirrorCounters] { counters(in: statusText() ?? "") }
+
+    private static func statusText() -> String? {
         do throws(SystemError) {
-            return devices(in: String(decoding: try SmallFile.read(status, limit: 1 << 20), as: UTF8.self))
-        } catch { return error.name == "ENOENT" ? [:] : nil }
+            return String(decoding: try SmallFile.read(status, limit: 1 << 20), as: UTF8.self)
+        } catch { return error.name == "ENOENT" ? "" : nil }
+    }
+
+    /// The logical sector size of a device that has its disk, in bytes.
+    package static func sectorBytes(of path: String) -> Int? {
+        SmallFile.firstLine(of: "/sys/block/drbd\(minor(of: path) ?? 0)/queue/logical_block_size")
+            .flatMap { Int($0) }
     }
 
     /// The size of a device that has its disk.
@@ -35,8 +46,7 @@ package enum DRBD {
     /// Reads the text of /proc/drbd.
     static func devices(in text: String) -> [String: MirrorDevice] {
         var (devices, path) = ([String: MirrorDevice](), "")
-        for words in text.split(separator: "\n").map({ $0.split(whereSeparator: \.isWhitespace) })
-        where words.count > 1 {
+        for words in lines(of: text) {
             if words[1].hasPrefix("cs:") {
                 path = prefix + words[0].dropLast()
                 devices[path] = MirrorDevice(words)
@@ -47,6 +57,27 @@ package enum DRBD {
             }
         }
         return devices
+    }
+
+    /// Reads the lines of /proc/drbd such as `ns:0 nr:0 dw:0 dr:0 al:0 bm:0 lo:0 pe:0`.
+    static func counters(in text: String) -> [String: MirrorCounters] {
+        var (all, path) = ([String: MirrorCounters](), "")
+        for words in lines(of: text) {
+            if words[1].hasPrefix("cs:") { path = prefix + words[0].dropLast() }
+            guard words[0].hasPrefix("ns:") else { continue }
+            func number(_ name: String) -> Int {
+                words.first { $0.hasPrefix(name + ":") }.flatMap { Int($0.dropFirst(name.count + 1)) } ?? 0
+            }
+            var counters = MirrorCounters()
+            (counters.atDisk, counters.atPeer, counters.sent) = (number("lo"), number("pe"), number("ns"))
+            counters.diskWork = ["dw", "dr", "al", "bm"].map(number).reduce(0, +)
+            all[path] = counters
+        }
+        return all
+    }
+
+    private static func lines(of text: String) -> [[Substring]] {
+        text.split(separator: "\n").map { $0.split(whereSeparator: \.isWhitespace) }.filter { $0.count > 1 }
     }
 
     /// Throws unless DRBD 8.4 is there, and loads it if need be.

@@ -119,7 +119,8 @@ package struct DRBDResource: Sendable {
         guard group.volumes[name] == nil else { return try group.provide(name, bytes: 0) }
         if group.volumes[draft] == nil { try SmallFile.remove(folder + "/zeroed") }
         try group.provide(draft, bytes: mirror.bytes)
-        try zero(volume + "-new", from: mirror.initialBytes)
+        // Round down, because a disk with large sectors zeroes only whole ones.
+        try zero(volume + "-new", from: mirror.initialBytes / 4096 * 4096)
         try group.rename(draft, to: name)
     }
 
@@ -163,6 +164,14 @@ package struct DRBDResource: Sendable {
             let isBlank = discards || group.volumes[name] == nil || group.volumes[name + "-meta"] == nil
             guard mayCreate || !isBlank else { throw ToolFailure("its volume \(volume) is missing") }
             try provide(in: group, isBlank: isBlank)
+        }
+        if let wanted = mirror.sectorBytes, case let found = try VolumeGroup.sectorBytes(of: volume),
+            found != wanted
+        {
+            throw ToolFailure(
+                "its volume \(volume) has sectors of \(found) bytes, and the mirror has \(wanted); make the volume"
+                    + " group again on a disk with that logical sector size ('lsblk -t')"
+            )
         }
         if try device() == nil {
             try setup("new-resource", name)
@@ -236,6 +245,9 @@ package struct DRBDResource: Sendable {
         let addresses = ends.addresses.map { ($0.family == 4 ? $0.host : "[\($0.host)]") + ":\(mirror.port)" }
         let wanted = addresses + [key, key]
         guard try wanted != Self.linkFacts(in: folder) || device()?.link == .off else { return }
+        if let device = try device(), device.isPrimary, device.link == .off {
+            try testLink(to: ends.addresses[1])
+        }
         try disconnect()
         try store(wanted)
         try setSecret(ends.secret, isNew: true)
@@ -246,7 +258,26 @@ package struct DRBDResource: Sendable {
         try store(Self.linkFacts(in: folder).prefix(3) + [key])
     }
 
-    private func disconnect() throws {
+    /// Throws if the peer accepts a connection, but large packets do not reach it.
+    ///
+    /// DRBD's handshake and pings are small, so it would connect, and the guest's writes would then wait.
+    /// The peer's DRBD logs a wrong first packet, and listens on.
+    private func testLink(to peer: SocketAddress) throws(ToolFailure) {
+        guard let stream = try? TCPPort.connect(peer.host, mirror.port, within: .seconds(1)) else { return }
+        let deadline = BootClock().now() + .seconds(2)
+        _ = try? stream.send([UInt8](repeating: 0, count: 16 << 10), until: deadline)
+        _ = try? stream.receive(until: deadline) { _ in false }
+        let isStuck = withExtendedLifetime(stream) {
+            TCPConnection.backedOff().contains { $1.bytes == peer.bytes && $1.port == mirror.port }
+        }
+        guard isStuck else { return }
+        throw ToolFailure(
+            "small packets reach \(peer.host), but large ones do not; check that both hosts and each switch between"
+                + " them have the same MTU"
+        )
+    }
+
+    package func disconnect() throws {
         if try device()?.link ?? .off != .off { try setup("disconnect", with: link + ["--force"]) }
     }
 
@@ -267,8 +298,23 @@ package struct DRBDResource: Sendable {
     }
 
     package func demote() throws {
-        try setup("secondary", minor)
+        do { try setup("secondary", minor) } catch {
+            let holders = holders()
+            guard !holders.isEmpty else { throw error }
+            throw ToolFailure("\(mirror.path) is held open by \(holders.joined(separator: ", ")); end that")
+        }
         try allowTwoPrimaries(false)
+    }
+
+    /// The processes that have the device open, and the devices that lie on it.
+    private func holders() -> [String] {
+        let processes = ((try? Folder.names(in: "/proc")) ?? []).compactMap { Int32($0) }.sorted().filter {
+            OpenFile.all(of: $0).contains { $0.path == mirror.path }
+        }
+        let devices = (try? Folder.names(in: "/sys/block/drbd\(minor)/holders")) ?? []
+        return processes.prefix(3).map {
+            "\(SmallFile.firstLine(of: "/proc/\($0)/comm") ?? "a program") (process \($0))"
+        } + devices.sorted().prefix(3).map { "/dev/" + $0 }
     }
 
     private func allowTwoPrimaries(_ isAllowed: Bool) throws {

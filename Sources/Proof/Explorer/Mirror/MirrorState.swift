@@ -11,7 +11,7 @@ package enum MirrorFaults: String, Sendable {
     fileprivate var leftOut: [MirrorState.Step] {
         switch self {
         case .migrations: [.dropDisk, .replaceDisk, .disconnectByHand, .loseArea, .restartManager]
-        case .areas: [.dropDisk, .replaceDisk, .disconnectByHand, .orderMigration]
+        case .areas: [.dropDisk, .replaceDisk, .disconnectByHand, .orderMigration, .dropPeer]
         case .disks: [.loseArea, .restartManager]
         }
     }
@@ -22,7 +22,7 @@ struct MirrorState: Hashable {
     enum Step: CaseIterable {
         case cutLink, reboot, restartManager, loseArea, dropDisk, replaceDisk, disconnectByHand
         case noticeCut, runHandler, shakeHands, endResync
-        case decide, setPermit, writeArea, readAreas, actFirst, actLast
+        case decide, setPermit, writeArea, readAreas, actFirst, actLast, dropPeer
         case order, orderMigration, open, endSource, resume, write, stop
     }
 
@@ -165,6 +165,11 @@ struct MirrorState: Hashable {
         case .readAreas:
             hosts[own].peerClaim = hosts[1 - own].area
             if hosts[own].progress == .written { hosts[own].progress = .recorded }
+        case .dropPeer:
+            guard drbd[own].isPrimary, drbd[own].link == .connected, drbd[own].disk == .upToDate else {
+                return false
+            }
+            drbd.perform(.disconnect, on: own)
         case .actFirst, .actLast:
             let actions = rule(own, mutation).actions
             guard let action = step == .actFirst ? actions.first : actions.last else { return false }

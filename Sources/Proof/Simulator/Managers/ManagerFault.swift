@@ -30,6 +30,10 @@ package enum ManagerFault: String, CaseIterable, Sendable {
     case mirrorDisks = "mirror disks of vms on"
     case cutMirrors = "cut mirror links of"
     case failVolumes = "fail mirror volumes of"
+    /// The disk completes no request, until it is repaired.
+    case hangVolumes = "hang mirror volumes of"
+    /// The link passes DRBD's handshake and pings, but no data.
+    case dropLargeFrames = "drop large frames on mirror links of"
     case repairMirrors = "repair mirrors of"
     /// The host mounts an old copy of the VMs' share, unless it runs a VM.
     case copyShare = "mount an old copy on"
@@ -101,9 +105,11 @@ extension World {
             let sequence = SequenceRequest(.rebalance, token: "\(time)", steps: Array(moves.prefix(2)))
             requests.requests += managerRandom.oneIn(3) ? [sequence] + moves.dropFirst(2) : moves
         case .moveDisks, .mirrorDisks: moveDisks(on: row, toMirror: fault == .mirrorDisks)
-        case .cutMirrors: host.hasCutMirrors = true
-        case .failVolumes: host.hasBadVolumes = true
-        case .repairMirrors: (host.hasCutMirrors, host.hasBadVolumes) = (false, false)
+        case .cutMirrors: host.mirrorFaults.insert(.cutLink)
+        case .failVolumes: host.mirrorFaults.insert(.badVolumes)
+        case .hangVolumes: host.mirrorFaults.insert(.hungVolumes)
+        case .dropLargeFrames: host.mirrorFaults.insert(.smallFrames)
+        case .repairMirrors: host.mirrorFaults = []
         case .copyShare, .breakBridge, .breakStarts, .hangChecks, .repairStandby:
             breakStandby(fault, on: host)
         case .cancelDiskMoves: requests.requests += names.map(CancelDiskMoveRequest.init)

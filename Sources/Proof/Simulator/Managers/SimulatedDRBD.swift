@@ -1,10 +1,13 @@
 import DRBDModel
 import ManagerAPI
 import ManagerCore
-import PoolModel
+package import PoolModel
 
 /// One mirror of a world; times are in nanoseconds of the world.
 struct SimulatedMirror {
+    /// What can be wrong with the disk below a host's mirrors, or with their link.
+    enum Fault { case badVolumes, hungVolumes, cutLink, smallFrames }
+
     var pair = DRBDPair()
     let machines: [SimulatedHost]
     /// The boot in which each side was last seen; nil without power.
@@ -13,6 +16,29 @@ struct SimulatedMirror {
     var dueAt: [Int64?] = [nil, nil]
     /// When a volume or the link last failed while both machines were up.
     var failedAt: Int64?
+    /// When a guest's write was last acknowledged.
+    var writtenAt: Int64 = 0
+
+    func has(_ fault: Fault) -> Bool { machines.contains { $0.mirrorFaults.contains(fault) } }
+
+    /// Whether no data passes between the two disks, although DRBD may be connected.
+    var isClogged: Bool { has(.hungVolumes) || has(.smallFrames) }
+
+    /// The counters as if a primary always had a write under way.
+    func counters(of side: Int) -> MirrorCounters {
+        var counters = MirrorCounters()
+        let (own, peer) = (pair[side], machines[1 - side].mirrorFaults)
+        let isWritten = own.isPrimary && !own.isFrozen || pair.isLinked && own.isPeerPrimary
+        if isWritten, own.disk != .diskless, machines[side].mirrorFaults.contains(.hungVolumes) {
+            counters.atDisk = 1
+        }
+        if own.isPrimary, own.link == .connected, own.peerDisk != .diskless,
+            !pair.isLinked || has(.smallFrames) || peer.contains(.hungVolumes)
+        {
+            counters.atPeer = 1
+        }
+        return counters
+    }
 }
 
 /// A manager's way to the mirrors of its host; each action takes one turn.
@@ -30,6 +56,10 @@ final class SimulatedDRBD: MirrorDriver {
         world.mirrors.reduce(into: [:]) { all, entry in
             all[entry.key] = side(entry.key).map { entry.value.pair[$0] }
         }
+    }
+
+    func counters() -> [String: MirrorCounters] {
+        world.mirrors.reduce(into: [:]) { $0[$1.key] = side($1.key).map($1.value.counters) }
     }
 
     func permit(_ mirror: DiskMirror, _ isPermitted: Bool) -> Bool {
@@ -52,7 +82,15 @@ final class SimulatedDRBD: MirrorDriver {
         guard let action = actions.removeValue(forKey: path), let side = side(path) else {
             return .failed("no volume")
         }
-        if case .attach = action, host.hasBadVolumes { return .failed("I/O error") }
+        if case .attach = action, !host.mirrorFaults.isDisjoint(with: [.badVolumes, .hungVolumes]) {
+            return .failed("I/O error")
+        }
+        if action == .connect, let mirror = world.mirrors[path], mirror.has(.smallFrames),
+            mirror.pair[side].isPrimary, mirror.pair[side].link == .off,
+            mirror.pair[1 - side].link == .connecting
+        {
+            return .failed("large packets are lost")
+        }
         let isOpen = host.hypervisor?.user(of: path) != nil
         return world.mirrors[path]?.pair.perform(action, on: side, isOpen: isOpen) == true
             ? .done : .failed("DRBD refuses")
@@ -74,27 +112,32 @@ extension World {
             for (side, host) in mirror.machines.enumerated() {
                 let boot = host.isUp ? host.boot : nil
                 if exchange(&mirror.boots[side], with: boot) != boot { mirror.pair.losePower(side) }
-                if host.hasBadVolumes { mirror.pair.dropDisk(side) }
+                if host.mirrorFaults.contains(.badVolumes) { mirror.pair.dropDisk(side) }
             }
             let isCut = zip(mirror.machines, mirror.machines.reversed()).contains {
-                $0.hasCutMirrors || $0.gate?.isClosed == true || $0.asleepUntil > time
+                $0.mirrorFaults.contains(.cutLink) || $0.gate?.isClosed == true || $0.asleepUntil > time
                     || fabric.isCut(0, from: $0.index, to: $1.index)
             }
             if isCut { mirror.pair.cut() } else { mirror.pair.shakeHands() }
             for side in 0..<2 { advance(side, of: &mirror, path) }
             if mirror.pair.isSplit { broken("MIRROR", "\(path) has a split brain") }
-            if former.isRedundant, !mirror.pair.isRedundant, mirror.machines.allSatisfy(\.isUp) {
+            let hasFailed = former.isRedundant && !mirror.pair.isRedundant
+            if mirror.isClogged || hasFailed && mirror.machines.allSatisfy(\.isUp) {
                 mirror.failedAt = time
             }
             mirrors[path] = mirror
-            if mirror.pair != former || mirror.dueAt != [nil, nil] { wakeManagers() }
+            let isStalled = (0..<2).contains { mirror.counters(of: $0) != MirrorCounters() }
+            let mayClaimSoon = (0..<2).contains { mirror.pair[$0].isFrozen && mirror.pair[$0].link == .off }
+            if mirror.pair != former || mirror.dueAt != [nil, nil] || isStalled || mayClaimSoon {
+                wakeManagers()
+            }
         }
     }
 
     private func advance(_ side: Int, of mirror: inout SimulatedMirror, _ path: String) {
         var next = mirror.pair
         next.noticeCut(side)
-        next.endResync(side)
+        if !mirror.isClogged { next.endResync(side) }
         mirror.dueAt[side] =
             next == mirror.pair
             ? nil : mirror.dueAt[side] ?? time + managerRandom.span(.zero, .seconds(7)).nanoseconds
@@ -110,7 +153,9 @@ extension World {
                 "\(guest.name) runs on \(host.index) from a copy that lacks an acknowledged write"
             )
         }
-        if mirror.pair.write(side) { mark(.mirror) }
+        guard mirror.counters(of: side) == MirrorCounters(), mirror.pair.write(side) else { return }
+        mark(.mirror)
+        mirror.writtenAt = time
     }
 
     /// Whether an emulator on this host can open the disk; any disk but a mirror is shared.
@@ -124,7 +169,13 @@ extension World {
     /// The mirrors that a guest has open, each with whether both copies are current.
     package var usedMirrors: [String: Bool] {
         mirrors.filter { path, mirror in mirror.machines.contains { $0.hypervisor?.user(of: path) != nil } }
-            .mapValues(\.pair.isRedundant)
+            .mapValues { $0.pair.isRedundant && !$0.isClogged }
+    }
+
+    /// The longest time for which a mirror has acknowledged no write, up to now.
+    package func mirrorStall() -> TimeSpan {
+        advanceMirrors()
+        return TimeSpan(nanoseconds: mirrors.values.map { time - $0.writtenAt }.max() ?? 0)
     }
 
     /// Whether one of the two hosts of the mirror at this path was removed from the pool.

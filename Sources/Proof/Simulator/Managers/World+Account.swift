@@ -147,7 +147,10 @@ extension World {
                 Double(own.began.earliest) <= (beginsAtDeath ? outage.ended : reached + 3)
             else { continue }
             // An outage that was open already keeps its cause.
-            causes.append(Double(own.began.latest) < outage.began - 3 ? outage.cause : own.cause)
+            // This account does not have the stalls of mirrors, so one can come just before.
+            let isStall = own.cause == .diskLost && !mirrors.isEmpty
+            let wasOpen = Double(isStall ? own.began.earliest : own.began.latest + 3) < outage.began
+            causes.append(wasOpen ? outage.cause : own.cause)
             reached = end
         }
         return reached + 3 >= outage.ended
@@ -201,6 +204,19 @@ extension World {
     func postponeForecast(hearing sender: HostIndex) {
         guard let forecast = account.forecast, forecast.victim.index == sender else { return }
         account.forecast?.dueAt = max(forecast.dueAt, seconds + forecast.limit)
+    }
+
+    /// The model's file server is slow and often busy, so a start is due after its last answer.
+    func postponeForecastForLocks() {
+        guard let forecast = account.forecast else { return }
+        let rest = Double(forecast.restarts.last?.afterSeconds ?? 0)
+        account.forecast?.dueAt = max(forecast.dueAt, seconds + rest + 10)
+    }
+
+    /// A late write is a sign of life too; an old one that is repeated can also hide the victim's gate.
+    func reviseForecast(atLateWriteOf host: SimulatedHost) {
+        postponeForecast(hearing: host.index)
+        if account.forecast?.victim === host, settings.storage.repeatsOneIn > 0 { account.forecast = nil }
     }
 
     /// The forecast, while its victim is the only host that has failed, and no VM has begun to migrate.

@@ -154,6 +154,12 @@ extension World {
         return degraded.keys.min().map { "the mirror \($0) has only one current copy" }
     }
 
+    /// Gives the VMs that start alone their turns, which are up to a minute apart (decision 0290).
+    package func awaitSuspects() {
+        let count = newestRecord?.vms.count { $0.wait == .suspect(vm: $0.name) } ?? 0
+        if count > 0 { run(atMost: .seconds(70) * count) { $0.areGuestsPlaced } }
+    }
+
     package var areGuestsPlaced: Bool { vmObjection == nil }
 }
 

@@ -45,7 +45,10 @@ extension World {
     func takeOver(_ target: LockReleaseDecider.Target, by host: SimulatedHost, reports: [Int: ManagerReport])
         -> String?
     {
-        guard !managerRandom.oneIn(5) else { return "the server is busy" }
+        guard !managerRandom.oneIn(5) else {
+            postponeForecastForLocks()
+            return "the server is busy"
+        }
         if case .ceph(let clients) = target.client {
             blocklist(clients.addresses, by: host)
             return nil
@@ -59,6 +62,7 @@ extension World {
             )
         else { return "it is no longer due" }
         mark(.lockRelease)
+        postponeForecastForLocks()
         for machine in hosts + clones where machine.index.row == row && !oracle.claimedDead[row] {
             guard machine.hypervisor?.running.isEmpty == false, !isHeldBack(machine) else { continue }
             broken("LOCKS", "\(host.index) takes the disks away from the guests that run on host \(row)")

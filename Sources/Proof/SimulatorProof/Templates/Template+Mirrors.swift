@@ -37,6 +37,25 @@ extension Template {
             world.run(for: .seconds(30))
             stage.expect(world.places(ofVM: vm) == [0], "its host is not reset", in: world)
         },
+        withMirror("mirror-hung-disk", "the VM leaves a host whose disk hangs") { stage, world, vm in
+            world.strike(.hangVolumes, on: 0)
+            world.run(for: .seconds(45))
+            stage.expect(world.places(ofVM: vm) == [1], "it runs on the other host", in: world)
+            stage.expect(world.mirrorStall() < .seconds(2), "it writes there", in: world)
+        },
+        withMirror("mirror-hung-peer", "the guest goes on without a peer whose disk hangs") {
+            stage,
+            world,
+            _ in
+            world.strike(.hangVolumes, on: 1)
+            let stalls = world.stalledSeconds(in: 180)
+            stage.expect(stalls.longest <= 15, "no write waits for more than 15 s", in: world)
+            stage.expect(stalls.total <= 45, "the peer is tried less and less often", in: world)
+        },
+        withMirror("mirror-small-frames", "a link without large frames stalls once") { stage, world, _ in
+            world.strike(.dropLargeFrames, on: 1)
+            stage.expect(world.stalledSeconds(in: 180).total <= 15, "the link is not used again", in: world)
+        },
     ]
 
     /// A pool of two; `faults` gets the number of a mirrored VM on the first host.
@@ -54,8 +73,21 @@ extension Template {
             faults(stage, world, world.places(ofVM: 0) == [0] ? 0 : 1)
             stage.mend(world)
             world.run(for: .seconds(40))
+            // The pause after a dropped peer can be longer.
+            if name == "mirror-hung-peer" { world.run(for: .seconds(120)) }
             stage.keeps(world)
             stage.expect(world.areGuestsPlaced, "every VM runs, with two current copies", in: world)
+        }
+    }
+}
+
+extension World {
+    /// Runs for some seconds, and counts those in which the mirror's writes waited.
+    fileprivate func stalledSeconds(in count: Int) -> (longest: Double, total: Int) {
+        (0..<count).reduce(into: (0, 0)) { stalls, _ in
+            run(for: .seconds(1))
+            let seconds = mirrorStall().inSeconds
+            stalls = (max(stalls.longest, seconds), stalls.total + (seconds > 0 ? 1 : 0))
         }
     }
 }

@@ -119,7 +119,8 @@ extension FaultSource {
         if chance.oneIn(3) { act(.manager(.migrateVMs, host)) }
         let victim = chance.oneIn(2) ? host : HostSet(bits: 1 << UInt64(chance.below(hosts)))
         let delay = span(.zero, .seconds(6))
-        act(.manager(chance.oneIn(3) ? .failVolumes : .cutMirrors, victim), after: delay)
+        let faults: [ManagerFault] = [.failVolumes, .cutMirrors, .cutMirrors, .hangVolumes, .dropLargeFrames]
+        act(.manager(faults[chance.below(faults.count)], victim), after: delay)
         act(.manager(.repairMirrors, victim), after: delay + span(.seconds(1), .seconds(60)))
         if chance.oneIn(2) {
             let death = span(.zero, .seconds(20))

@@ -154,6 +154,7 @@ struct Player {
         while world.runUntilWhole(atMost: limit - world.now), !world.areGuestsPlaced, world.now < limit {
             world.run(for: .milliseconds(100))
         }
+        world.awaitSuspects()
         guard keepsPromises() else { return false }
         let judge = StateJudge(world: world, chronicle: result.chronicle)
         guard let seen = judge.objection(to: .whole) ?? judge.objection(to: .vmsRun) else {

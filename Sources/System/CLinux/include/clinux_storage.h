@@ -17,7 +17,7 @@ enum { HF_DRBD_CONNECT = 10, HF_DRBD_CHANGE_LINK = 29 };
 
 /* The times of a link, as drbdsetup(8) takes them. */
 struct hf_drbd_times {
-    uint32_t connect_interval, ping_interval, ping_timeout;
+    uint32_t connect_interval, ping_interval, ping_timeout, timeout, ko_count;
 };
 
 /* Sets a link up, with protocol C and HMAC-SHA-256.

@@ -1,3 +1,4 @@
+import DaemonAPI
 import ManagerAPI
 import PoolModel
 
@@ -13,6 +14,9 @@ final class MirrorController: LoopPart {
         var connectedAt = MonotonicInstant.distantPast
         var running: (action: MirrorAction, stage: DiskMirror.Stage)?
         var failed: MirrorAction?
+        /// Since when `failed` has kept failing.
+        var failedSince = MonotonicInstant.distantFuture
+        var progress = MirrorProgress()
         var pauses: [MirrorAction: MonotonicInstant] = [:]
     }
 
@@ -66,6 +70,21 @@ final class MirrorController: LoopPart {
         return nil
     }
 
+    /// Whether this host has usable copies of the VM's mirrors, so that opening them only takes time.
+    func mayOpen(_ vm: VMEntry) -> Bool {
+        (core?.orders.record?.mirrors(of: vm) ?? []).allSatisfy {
+            memories[$0.path]?.rule?.mayStart == true
+                && hypervisor.mirrors?[$0.path]?.partialFailure != .heldOpen
+        }
+    }
+
+    /// Adds the mirrors whose writes wait, with the time at which that began.
+    func addStalls(to missing: inout MissingStorages) {
+        for (path, memory) in memories {
+            if let onset = memory.progress.stallOnset { missing.stalled[path] = onset }
+        }
+    }
+
     func isReady(_ path: String) -> Bool {
         memories[path].map {
             $0.rule?.isReady == true && $0.rule?.use != .nothing && $0.running?.action != .demote
@@ -85,6 +104,7 @@ final class MirrorController: LoopPart {
         guard let devices = drbd.devices() else { return memories.keys.forEach { memories[$0]?.rule = nil } }
         handStarts = handStarts.filter { uuid in homes.report.claims?.contains { $0.uuid == uuid } == true }
         var sides: [String: MirrorSide] = [:]
+        let counters = drbd.counters()
         isIdle = true
         for (mirror, vm) in own {
             let index = guests.firstIndex {
@@ -96,8 +116,20 @@ final class MirrorController: LoopPart {
                 hypervisor.mirrors?[mirror.path]
                 ?? MirrorSide(claim: mirror.stage == .creating ? .shared : .unknown)
             side.follow(devices[mirror.path] ?? MirrorDevice(), at: host.wallSeconds)
+            memories[mirror.path, default: Memory()].progress.observe(
+                counters[mirror.path] ?? MirrorCounters(),
+                of: side.device,
+                now: host.now()
+            )
             let rule = decide(mirror, &side, vm, index.map { guests[$0] }, drbd)
             sides[mirror.path] = side
+            // Do not detach the disk by force: the kernel panics if it then completes a request after all.
+            if side.partialFailure == .diskHung, side.device.isInSync, !settings.mutation.hungDiskKept,
+                let index
+            {
+                guests[index].writeBan = "this host's disk below \(mirror.device) hangs"
+                guests[index].hasHungDisk = true
+            }
             guard rule.isLost, let index else { continue }
             guests[index].writeBan = "this host no longer has a current copy of \(mirror.device)"
             if guests[index].state == .incoming { try? driver.kill(guests[index].uuid ?? guests[index].name) }
@@ -136,16 +168,30 @@ final class MirrorController: LoopPart {
             memory.isPermitted = drbd.permit(mirror, rule.isPermitted) ? rule.isPermitted : nil
         }
         memory.rule = rule
-        let actions = side.actions(for: mirror, on: settings.host, rule, guest: guest)
+        var actions = side.actions(for: mirror, on: settings.host, rule, guest: guest)
         if memory.failed.map(actions.contains) != true { (side.failure, side.refused) = (nil, nil) }
+        let found = partialFailure(of: side, memory)
+        if exchange(&side.partialFailure, with: found) != found, let found { warn(of: found, in: mirror) }
+        if found == .peerDropped, !settings.mutation.hungPeerRejoins {
+            actions.removeAll { $0 == .connect }
+        }
+        if memory.progress.isPeerHung, !settings.mutation.hungPeerKept { actions.insert(.disconnect, at: 0) }
         if memory.running == nil,
             let action = actions.first(where: { host.now() >= memory.pauses[$0] ?? .distantPast })
         {
             memory.running = (action, mirror.stage)
             drbd.begin(action, on: mirror)
         }
-        if side.device.isFrozen || side.claim == .sole && !rule.isRecorded { isIdle = false }
+        if memory.progress.stallOnset != nil || side.claim == .sole && !rule.isRecorded { isIdle = false }
         return rule
+    }
+
+    private func partialFailure(of side: MirrorSide, _ memory: Memory) -> MirrorSide.PartialFailure? {
+        if memory.progress.isDiskHung { return .diskHung }
+        if memory.progress.staysDisconnected(side.device, now: host.now()) { return .peerDropped }
+        // An emulator that has just ended may need a moment to close the device.
+        let isHeld = memory.failed == .demote && side.failure != nil
+        return isHeld && memory.failedSince + .seconds(5) < host.now() ? .heldOpen : nil
     }
 
     private func facts(
@@ -169,10 +215,16 @@ final class MirrorController: LoopPart {
             side.device.disk == .consistent && side.claim == .shared && rule.peerHasData
             && peer?.device.isPrimary == false
             && vm.map { vm in
-                vm.needsStart && vm.wait?.isQueued == true
+                vm.needsStart && vm.wait?.isQueued == true || isOfFormerLife(vm)
                     || vm.startOrders.contains { $0.host == report?.host && !$0.isRunning }
             } == true
         return rule
+    }
+
+    /// Whether the master has yet to release the VM from this host's former life, and then to restart it.
+    private func isOfFormerLife(_ vm: VMEntry) -> Bool {
+        guard let liveset = view.liveset, liveset.poolState == .active, vm.desired.isOn else { return false }
+        return vm.startOrders.contains { $0.host == liveset.own && $0.number != liveset.ownNumber }
     }
 
     private func peerSide(of mirror: DiskMirror) -> MirrorSide? {
@@ -208,6 +260,7 @@ final class MirrorController: LoopPart {
         memories[path]?.pauses[action] = host.now() + action.pause(after: outcome)
         // The disk may have come and gone since the device was last read.
         if case .attach = action, outcome != .unfinished { hypervisor.mirrors?[path]?.diskToken = nil }
+        if action == .disconnect, outcome == .done { memories[path]?.progress.droppedPeer(now: host.now()) }
         // The peer needs time to renew its own secret.
         if action == .renewSecret { memories[path]?.pauses[.connect] = host.now() + .seconds(5) }
         guard case .failed(let reason) = outcome else {
@@ -216,9 +269,17 @@ final class MirrorController: LoopPart {
             return
         }
         if hypervisor.mirrors?[path]?.failure != reason { log.warning("the mirror \(path): \(reason)") }
+        if memories[path]?.failed != action || hypervisor.mirrors?[path]?.failure == nil {
+            memories[path]?.failedSince = host.now()
+        }
         memories[path]?.failed = action
         hypervisor.mirrors?[path]?.failure = reason
         hypervisor.mirrors?[path]?.refused = stage
+    }
+
+    private func warn(of failure: MirrorSide.PartialFailure, in mirror: DiskMirror) {
+        let text = failure.message(host: settings.host, peer: mirror.peer(of: settings.host))
+        log.warning("\(mirror.device) of '\(mirror.vm)': \(text)", metadata: ["vm": mirror.vm])
     }
 
     private func note(_ claim: MirrorClaim, of mirror: DiskMirror) {

@@ -31,6 +31,8 @@ struct HandStart {
     let attempt: StartAttempt
     let needs: GuestNeeds
     var pending: PendingClaim?
+    /// The hook was told in time that the start waits only for its mirrors.
+    var awaitsMirrors = false
 }
 
 /// Checks `Ownership.refusal` before any emulator begins on a disk of the pool ([OWN-2]).
@@ -63,6 +65,8 @@ final class StartGuard: LoopPart {
         case admit
         /// The hook learns the text at once, and takes it as the answer if no other one comes.
         case wait(String)
+        /// Like `wait`, but for `StartHook.mirrorLimit`.
+        case awaitMirror(String)
         case refuse(String)
     }
 
@@ -79,17 +83,22 @@ final class StartGuard: LoopPart {
         var start = start
         let age = now - start.request.askedAt
         var refusal: String? = "the hook has given up"
-        if age < StartHook.limit {
+        let hasGivenUp = age >= (start.awaitsMirrors ? StartHook.mirrorLimit + .seconds(1) : StartHook.limit)
+        if !hasGivenUp {
             switch verdict(on: &start) {
             case nil: return start
+            case .awaitMirror(let text)
+            where age <= (start.awaitsMirrors ? StartHook.mirrorLimit : StartHook.decisionLimit):
+                (start.awaitsMirrors, view.interimRefusals[start.request.id]) = (true, text)
+                return start
             case .wait(let text) where age <= StartHook.decisionLimit:
                 view.interimRefusals[start.request.id] = text
                 return start
-            case .wait(let text), .refuse(let text): refusal = text
+            case .wait(let text), .awaitMirror(let text), .refuse(let text): refusal = text
             case .admit: refusal = nil
             }
         }
-        if age >= StartHook.limit {
+        if hasGivenUp {
             log.info(
                 "the hook has decided about the start of '\(start.needs.name ?? "")' without this manager"
             )
@@ -167,7 +176,8 @@ final class StartGuard: LoopPart {
         guard !start.attempt.isIncoming || followed.record.mirrors(of: vm).isEmpty else {
             return .refuse("'\(vm.name)' has a mirrored disk; migrate it with 'holdfast vm migrate'")
         }
-        return mirrors.obstacle(to: vm, isByHand: true).map(Verdict.wait) ?? .admit
+        guard let obstacle = mirrors.obstacle(to: vm, isByHand: true) else { return .admit }
+        return mirrors.mayOpen(vm) ? .awaitMirror(obstacle) : .wait(obstacle)
     }
 
     /// Makes the start's claim, unless it has the right one.

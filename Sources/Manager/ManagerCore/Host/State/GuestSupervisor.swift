@@ -101,7 +101,8 @@ struct GuestSupervisor {
         state.proofLimit =
             guest.lateWrites == .socket && seen.hasStatefile
             ? GuestSupervisor.socketLimit
-            : GuestSupervisor.proofLimit + .milliseconds(guest.memoryMiB / 4096 * 1000)
+            : (guest.hasHungDisk ? .seconds(3) : GuestSupervisor.proofLimit)
+                + .milliseconds(guest.memoryMiB / 4096 * 1000)
         if guest.state != .running || guest.pause != nil || seen.lostDisk != nil || seen.isHypervisorDown {
             state.excusedAt = now
         }

@@ -65,7 +65,8 @@ extension MirrorAction {
         case _ where outcome == .unfinished: .zero
         // Wait long, so that a disk that fails again at once does not keep holding the guest up.
         case .attach: .seconds(15)
-        case .connect: .seconds(5)
+        // The peer's DRBD spends 8 s on each test of the link that has failed.
+        case .connect: outcome == .done ? .seconds(5) : .seconds(15)
         case .promote, .demote, .abandon: outcome == .done ? .zero : .seconds(1)
         default: outcome == .done ? .zero : .seconds(5)
         }

@@ -196,6 +196,10 @@ struct HostFitness {
         mirrors(of: vm).lazy.compactMap { $0.obstacle(on: hosts[host]) }.first
     }
 
+    func mirrorWarning(_ vm: VMEntry, on host: Int) -> HostObstacle? {
+        mirrors(of: vm).lazy.compactMap { $0.warning(on: hosts[host]) }.first
+    }
+
     func firmwareObstacle(_ vm: VMEntry, on host: Int) -> HostObstacle? {
         guard vm.preconditions.overrides?.acceptsStaleFirmware != true else { return nil }
         let stale = vm.needs?.firmware?.first {

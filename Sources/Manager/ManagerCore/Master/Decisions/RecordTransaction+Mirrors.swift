@@ -34,7 +34,10 @@ extension RecordTransaction {
         case .ready: break
         case .creating:
             // Wait for the origin's last action, which breaks the first connection on purpose.
-            if finished > 0, sides.values.count(where: \.device.isInSync) == 2 { mirror.stage = .ready }
+            let sectors = Set(sides.values.compactMap(\.device.sectorBytes))
+            if finished > 0, sides.values.count(where: \.device.isInSync) == 2, sectors.count <= 1 {
+                (mirror.stage, mirror.sectorBytes) = (.ready, sectors.first)
+            }
         case .extending(let bytes):
             if let refusal = refusal(ofStage: mirror) {
                 (mirror.stage, mirror.growthFailure) = (.ready, refusal)
@@ -56,7 +59,11 @@ extension RecordTransaction {
                 return "on \(host), \(failure)"
             }
         }
-        return nil
+        let sectors = mirror.hosts.compactMap { sides[$0]?.device.sectorBytes }
+        guard mirror.stage == .creating, Set(sectors).count > 1 else { return nil }
+        return "the disks of \(mirror.origin) have sectors of \(sectors[0]) bytes, and those of"
+            + " \(mirror.layout.partner) of \(sectors[1]), so a small write would end the second copy; use disks"
+            + " with the same logical sector size ('lsblk -t')"
     }
 
     /// Records the mirrors that a move has planned, or returns why it cannot.

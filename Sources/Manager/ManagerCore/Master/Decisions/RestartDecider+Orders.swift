@@ -52,12 +52,14 @@ extension RestartDecider {
         }
         // Wait for all members' reports: a plan over only the first few could leave no room for a failure.
         let isAfterShutdown = transaction.record.maintenance?.contains { $0.endingBoot != nil } == true
-        // Also wait briefly if many VMs start, so that the first hosts to report do not get them all.
-        let isMany = ready.count > transaction.record.settings.parallelStarts && !transaction.input.isForecast
-        if transaction.record.settings.failuresToTolerate ?? 0 > 0 || isAfterShutdown
-            || isMany && isViewNew(at: now),
-            !transaction.hasHeardAllMembers
-        {
+        let needsAll = transaction.record.settings.failuresToTolerate ?? 0 > 0 || isAfterShutdown
+        // Also wait briefly in a new view, or the first host to report would get the VMs, whatever its checks.
+        let isEarly =
+            isViewNew(at: now)
+            && transaction.input.reports.keys.contains {
+                transaction.targetObstacle($0) == .notReportedInView
+            }
+        if needsAll || isEarly, !transaction.hasHeardAllMembers {
             for vm in ready {
                 ordering.reasons[vm.name] = .awaitsReports
             }

@@ -8,7 +8,7 @@ extension HostFitness {
         var results = reported(vm, on: host)
         let derived = [
             firmwareObstacle(vm, on: host), mirrorObstacle(vm, on: host), gap(vm.needs, on: host),
-            commonObstacle(of: vm), secretWarning(vm, on: host),
+            commonObstacle(of: vm), secretWarning(vm, on: host), mirrorWarning(vm, on: host),
         ]
         for case let obstacle? in derived {
             if case .missingPath(let path) = obstacle, isHung(path, on: host) {
