@@ -147,8 +147,8 @@ extension World {
                 Double(own.began.earliest) <= (beginsAtDeath ? outage.ended : reached + 3)
             else { continue }
             // An outage that was open already keeps its cause.
-            // This account does not have the stalls of mirrors, so one can come just before.
-            let isStall = own.cause == .diskLost && !mirrors.isEmpty
+            // This account lacks pauses and the stalls of mirrors, so one can come just before.
+            let isStall = own.cause == .paused || own.cause == .diskLost && !mirrors.isEmpty
             let wasOpen = Double(isStall ? own.began.earliest : own.began.latest + 3) < outage.began
             causes.append(wasOpen ? outage.cause : own.cause)
             reached = end

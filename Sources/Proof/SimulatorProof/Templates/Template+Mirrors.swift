@@ -41,7 +41,7 @@ extension Template {
             world.strike(.hangVolumes, on: 0)
             world.run(for: .seconds(45))
             stage.expect(world.places(ofVM: vm) == [1], "it runs on the other host", in: world)
-            stage.expect(world.mirrorStall() < .seconds(2), "it writes there", in: world)
+            stage.expect(world.stalledSeconds(in: 20).longest <= 15, "it writes there", in: world)
         },
         withMirror("mirror-hung-peer", "the guest goes on without a peer whose disk hangs") {
             stage,

@@ -8,6 +8,8 @@ final class StallMonitor: LoopPart {
     private var stalls = StallLog()
     private var keptVersion: RecordVersion?
     private var knownCutOff: CutOff?
+    /// The orders whose guests a fence has killed; the daemon may restart, and no longer show that fence.
+    private var fencedOrders: Set<StartOrderID> = []
     /// When this run last knew the state of its guests, in seconds since 1970.
     private(set) var watchedAt: Int64?
 
@@ -29,6 +31,7 @@ final class StallMonitor: LoopPart {
                 taken: record.ledger.takenStalls?[core.orders.host] ?? 0
             )
         }
+        if view.liveset?.isFencing == true { fencedOrders = Set(digest.own.map(\.order.orderID)) }
         if !core.orders.results.isEmpty { watchCrashes(core.orders.results, guests, now) }
         let isolation = cutOff != knownCutOff || cutOff?.untilNanoseconds == nil ? cutOff : nil
         let isCalm = isolation == nil && missing.stalled.isEmpty && stalls.open.isEmpty
@@ -86,7 +89,7 @@ final class StallMonitor: LoopPart {
         )
         guard guest.lateWrites == nil else {
             // A guest that the host's own fence has killed is down because of the host.
-            if view.liveset?.isFencing != true { lasts(.crashed, lastSeen - 1, now) }
+            if !fencedOrders.contains(order.orderID) { lasts(.crashed, lastSeen - 1, now) }
             return
         }
         guard hasBegun else { return }

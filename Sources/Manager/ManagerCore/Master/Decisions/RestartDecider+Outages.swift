@@ -73,8 +73,9 @@ extension RecordTransaction {
         outage.hasStopped = false
         let known = record.ledger.outages.filter { $0.vm == vm.name }
         if let open = known.last(where: { $0.ended == nil }) {
-            // An open outage covers every stall after its beginning.
-            if open.began == stall.began {
+            // An open outage covers every stall after its beginning. Once the guest has stopped, the end of
+            // its own stall no longer ends the outage.
+            if open.began == stall.began, !open.hasStopped {
                 outage.number = open.number
             } else if stall.ended?.earliest ?? .max >= open.began.earliest {
                 return
