@@ -53,7 +53,7 @@ extension RestartDecider {
         // Wait for all members' reports: a plan over only the first few could leave no room for a failure.
         let isAfterShutdown = transaction.record.maintenance?.contains { $0.endingBoot != nil } == true
         let needsAll = transaction.record.settings.failuresToTolerate ?? 0 > 0 || isAfterShutdown
-        // Also wait briefly in a new view, or the first host to report would get the VMs, whatever its checks.
+        // Also wait briefly in a new view, or the first host to report gets the VMs, whatever its checks.
         let isEarly =
             isViewNew(at: now)
             && transaction.input.reports.keys.contains {
