@@ -12,11 +12,11 @@ import time
 import pytest
 
 from lab import TREE, happens, run, wait_for, within
-from lab.counting_guest import emulator_of
+from lab.counting_guest import define, emulator_of
 from lab.gated_machines import FIRST_QUEUE, SECOND_QUEUE, UNDER_QEMU
 from lab.linux import unpack
 from lab.machines import Bench
-from lab.mirrors import PackagedPair, Pair, WireGuardPair, boot, page_commands
+from lab.mirrors import DatabaseGuest, EquippedPair, PackagedPair, Pair, WireGuardPair, boot, page_commands
 from lab.sites import MachineSite
 
 pytestmark = [pytest.mark.kernel, pytest.mark.pool(kind=Bench), pytest.mark.needs("debootstrap")]
@@ -141,17 +141,11 @@ def migration(pair, first, second):
 
 # --- Partial failures
 
-def stalls(pair, since):
-    """The pauses of the guest's writes of more than 3 s, up to now."""
-    times = [since, *(at for at, _, _ in pair.web.reports() if at > since), time.time()]
-    return [later - earlier for earlier, later in zip(times, times[1:]) if later - earlier > 3]
-
-
 def primarys_disk_hangs(pair, first, second):
     begun = time.time()
     pair.hang_disk(first)
     restarts_on(pair, second)
-    assert max(stalls(pair, begun)) < 60
+    assert pair.web.longest_stall(begun) < 60
     assert not first.is_on(), "only a reset ends the emulator"
     boot(first)
 
@@ -161,8 +155,8 @@ def secondarys_disk_hangs(pair, first, second):
     pair.hang_disk(second)
     says(first, f"the disk of {second.name}")
     pair.web.wait_for_write()
-    time.sleep(30)
-    stall, = stalls(pair, begun)
+    assert not happens(30, lambda: len(pair.web.stalls(begun)) > 1)
+    stall, = pair.web.stalls(begun)
     assert stall < 15 and emulator_of(first, "web") == emulator
     recorded = pair.last_outage()
     assert abs(recorded - stall) < 4, f"the history has {recorded} s of {stall:.0f} s"
@@ -176,8 +170,8 @@ def link_drops_large_frames(pair, first, second):
     # This stands for one larger write of the guest, whose own writes have 512 bytes.
     first.shell(f"(dd if=/dev/zero of=/dev/drbd{pair.minor} oflag=direct bs=64k seek=16 count=1 status=none &)")
     says(second, "large ones do not")
-    time.sleep(45)
-    stall, = stalls(pair, begun)
+    assert not happens(45, lambda: len(pair.web.stalls(begun)) > 1)
+    stall, = pair.web.stalls(begun)
     assert stall < 15
 
 
@@ -365,12 +359,15 @@ def copy_of_unknown_age_is_chosen(pair, first, second):
 
 def maintenance_waits_for_the_resync(pair, first, second):
     """After one migration, its resync is that of findings/drbd-skipped-sync-splits.sh."""
-    first.shell(f"drbdsetup pause-sync {pair.minor}")
+    # The resync waits for another device, on which the operator has paused it.
+    first.shell(f"""truncate -s 8M /tmp/other && losetup /dev/loop0 /tmp/other && drbdmeta 1 v08 /dev/loop0 internal --force create-md
+        && drbdsetup new-resource other && drbdsetup new-minor other 1 0 && drbdsetup attach 1 /dev/loop0 /dev/loop0 internal
+        && drbdsetup pause-sync 1 && drbdsetup disk-options {pair.minor} --resync-after=1""")
     second.shell(f"drbdsetup invalidate {pair.minor}")
     says(first, "is being resynced")
     second.shell(f"holdfast host maintenance on {first.name} --no-wait")
     says(second, "the resync of its mirror (0 % done) has to end first", "vm list")
-    first.shell(f"drbdsetup resume-sync {pair.minor}")
+    first.shell("drbdsetup resume-sync 1")
     second.shell(f"holdfast host maintenance on {first.name}")
     first.power_off()
     pair.web.wait_for_write()
@@ -632,8 +629,6 @@ def test_partial_failures(pool):
 
 
 class LargeSectorPair(Pair):
-    modules = f"{Pair.modules} loop"
-
     def use_large_sectors(self, host):
         host.shell("""vgremove --yes vg0 && pvremove ${DISK}c && losetup --sector-size 4096 --offset 4M /dev/loop0 ${DISK}c
             && vgcreate vg0 /dev/loop0""")
@@ -653,21 +648,15 @@ def test_a_disk_with_other_sectors_is_refused(pool):
     pair.web.wait_for_write()
 
 
-class UdevPair(Pair):
-    """Its hosts have Debian's udev and mdadm on a fourth disk."""
+class UdevPair(EquippedPair):
+    modules = f"{Pair.modules} raid1"
 
-    modules = f"{Pair.modules} loop raid1"
-
-    def make_host(self, number, disk):
-        if not (archive := self.site.work / "extra.tar").exists():
-            unpack("udev mdadm", self.site.work, "extra")
-            run("tar", "-C", self.site.work / "extra", "-cf", archive, ".")
-        return super().make_host(number, disk, f"ubddr={archive}")
+    def pack(self, archive):
+        unpack("udev mdadm", self.site.work, "extra")
+        run("tar", "-C", self.site.work / "extra", "-cf", archive, ".")
 
 
 def guest_has_an_md_array(pair, first, second):
-    for host in pair.hosts:
-        host.shell("tar -C / --keep-directory-symlink -xf ${DISK}d")
     # The member's superblock is in the second block of 4 KiB, which the lab's guest does not use.
     first.shell(f"""truncate -s 8M /tmp/member && losetup /dev/loop0 /tmp/member
         && mdadm --create /dev/md0 --run --homehost=web --metadata=1.2 --level=1 --raid-devices=1 --force /dev/loop0 && mdadm --stop /dev/md0
@@ -713,6 +702,88 @@ def test_a_local_account_neither_reads_the_secret_nor_holds_a_mirror_up(pool):
 @FIRST_QUEUE
 def test_a_pair_among_three_hosts(pool):
     play(Pair(pool, count=3), another_partner)
+
+
+class CabledPair(Pair):
+    """Each host has a second port, and a switch of their own connects the two. `pool create` takes that network too."""
+
+    modules = f"{Pair.modules} ipv6"
+
+    def make_host(self, number, disk):
+        self.at_switch(f"""[ {number} != 1 ] || ip link add br-own up type bridge
+            ip tuntap add own{number} mode tap; ip link set own{number} master br-own up""")
+        host = super().make_host(number, disk, f"eth1=tuntap,own{number},02:77:00:00:02:{number:02x}")
+        host.shell(f"echo 'ip link set eth1 up; ip address add fd00::{number}/64 dev eth1 nodad' >/etc/lab-boot && . /etc/lab-boot")
+        return host
+
+
+def own_cable_is_pulled(pair, first, second):
+    assert all("[fd00::" in link_option(pair, host, "address") for host in pair.hosts)
+    emulator = emulator_of(first, "web")
+    pair.strike(*(f"ip link set own1 {state}" for state in ("down", "up")))
+    says(second, "has an older copy of vda")
+    pair.web.wait_for_write()
+    assert emulator_of(first, "web") == emulator
+
+
+@FIRST_QUEUE
+def test_a_mirror_over_ipv6_on_a_link_of_its_own(pool):
+    play(CabledPair(pool), own_cable_is_pulled, primary_dies)
+
+
+class RoomyPair(Pair):
+    disk_size = "2G"
+
+
+def twenty_mirrors_resync(pair, first, second):
+    """Nineteen more VMs are stopped, so that the hosts' one processor carries them. Each has 32 MiB to resync."""
+    orders = {f"vm{number}": 1 + number * 7 % 19 for number in range(19)}
+    for name, order in orders.items():
+        first.shell(f"qemu-img create -q -f qcow2 {(image := f'/var/lib/libvirt/images/{name}.qcow2')} 32M")
+        define(first, name, "file", f"<source file='{image}'/>", driver="qcow2")
+        first.shell(f"virsh destroy {name}")
+        pair.add_mirror(name)
+        first.shell(f"holdfast vm set {name} order={order}")
+    minors = {name: pair.mirror(vm=name)["path"].removeprefix("/dev/drbd") for name in ("web", *orders)}
+    first.shell("holdfast pool set mirror-resync-rate=8")
+    # The copies that an operator invalidates all at once differ in every block.
+    second.shell(f"""kill -STOP $(pidof holdfast-manager); for minor in {" ".join(minors.values())}; do
+        drbdsetup pause-sync $minor; drbdsetup invalidate $minor; yes | head -c 8M >/dev/vg0/holdfast-$minor; done;
+        sync; dmesg -C; kill -CONT $(pidof holdfast-manager)""")
+    begun = time.time()
+    says(first, "it waits for the resync of another mirror", "mirror list")
+    says(first, "min left", "mirror list")
+    within(400, "all are current", lambda: second.shell("grep -c UpToDate/UpToDate /proc/drbd", check=False) == "20", every=3)
+    ended = re.findall(r"drbd(\d+): Resync done", second.shell("dmesg"))
+    assert ended == [minors[name] for name in ("web", *sorted(orders, key=orders.get))]
+    assert pair.web.longest_stall(begun) < 3
+    # No heartbeat was missed for long enough to raise an alarm.
+    assert not re.search("is not heard|stopped answering", first.shell("holdfast history --steps"))
+
+
+@pytest.mark.soak
+def test_twenty_mirrors_resync_in_the_order_of_their_vms(pool):
+    play(RoomyPair(pool), twenty_mirrors_resync)
+
+
+class DatabasePair(EquippedPair):
+    pack = staticmethod(DatabaseGuest.pack)
+
+
+@pytest.mark.soak
+def test_a_database_loses_no_commit_in_ten_power_losses(pool):
+    pair = DatabasePair(pool)
+    database = DatabaseGuest(pool, "database", pair.first)
+    database.wait_for_write(600)
+    pair.add_mirror("database")
+    for _ in range(10):
+        pair.wait_until_protected()
+        database.wait_for_write(600)
+        victim, = (host for host in pair.hosts if emulator_of(host, "database"))
+        victim.power_off()
+        database.wait_for_write(600)
+        print(f"{time.strftime('%T')} {victim.name} lost its power; {database.counters()} commits so far", flush=True)
+        boot(victim)
 
 
 @UNDER_QEMU

@@ -405,6 +405,8 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case hungPeerRejoins
         /// [MIRROR-11] A guest stays on a host whose disk hangs.
         case hungDiskKept
+        /// [MIRROR-11] A guest whose disk hangs is killed although it cannot restart elsewhere.
+        case hungDiskWithoutStandby
         /// [MIRROR-1] A host writes alone before the statefile has its claim.
         case mirrorClaimUnrecorded
         /// [MIRROR-1] A host writes alone although its peer has claimed that.

@@ -146,7 +146,9 @@ package struct DRBDPair: Hashable, Sendable {
     }
 
     package mutating func endResync(_ own: Int) {
-        guard isLinked, self[own].disk == .inconsistent, self[own].peerDisk == .upToDate else { return }
+        guard isLinked, self[own].isResyncTarget, !sides.contains(where: \.device.isResyncPaused) else {
+            return
+        }
         (self[own].disk, sides[own].hasAllWrites) = (.upToDate, sides[1 - own].hasAllWrites)
         for side in 0..<2 { (sides[side].isNewer, sides[side].hasCrashedAsPrimary) = (false, false) }
         exchangeStates()
@@ -223,6 +225,8 @@ package struct DRBDPair: Hashable, Sendable {
         case .skipFirstSync:
             guard isLinked else { return false }
             for side in 0..<2 { self[side].disk = .upToDate }
+        case .pauseResync(let isPaused): self[own].isResyncPaused = isPaused
+        case .tune: break
         case .force, .discard, .extend, .resize, .renewSecret:
             preconditionFailure("only the real kernels' cases ask for this")
         }

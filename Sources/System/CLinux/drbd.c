@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 enum { CONTEXT = 2, RESOURCE = 2, OWN_ADDRESS = 3, PEER_ADDRESS = 4 };
-enum { LINK = 5, SECRET = 1, HMAC = 2, PROTOCOL = 6 };
+enum { LINK = 5, SECRET = 1, HMAC = 2, CHECKSUMS = 5, PROTOCOL = 6, BUFFERS = 14 };
 enum { CONNECT_INTERVAL = 7, TIMEOUT = 8, PING_INTERVAL = 9, PING_TIMEOUT = 10, KO_COUNT = 13 };
 enum { PROTOCOL_C = 3, FIRST_ERROR = 102, TEXT_LIMIT = 63 };
 
@@ -80,6 +80,10 @@ int hf_drbd_link(int request, const char *resource, const struct hf_address *own
     nest = append(&message, LINK | NLA_F_NESTED, "", 0);
     append(&message, SECRET, secret, strlen(secret) + 1);
     append(&message, HMAC, "sha256", sizeof "sha256");
+    /* A resync sends only the blocks that differ. Ten times a second, it asks for at most half the buffers,
+       which have 4 KiB each. So DRBD's default would allow only 40 MiB a second, and this allows 720. */
+    append(&message, CHECKSUMS, "sha256", sizeof "sha256");
+    append(&message, BUFFERS, &(uint32_t){36864}, 4);
     append(&message, PROTOCOL, &(uint32_t){PROTOCOL_C}, 4);
     append(&message, CONNECT_INTERVAL, &times.connect_interval, 4);
     append(&message, PING_INTERVAL, &times.ping_interval, 4);

@@ -35,10 +35,11 @@ def counters(file):
     return struct.unpack_from("<II", file.read_bytes(), 512)
 
 
-def define(host, name, kind, source, emulator="/usr/bin/qemu-system-x86_64", driver="raw", devices="", cache="directsync"):
+def define(host, name, kind, source, emulator="/usr/bin/qemu-system-x86_64", driver="raw", devices="", cache="directsync",
+           mebibytes=16, boot=""):
     """Defines and starts a VM, as an operator does before `vm protect`."""
-    xml = f"""<domain type='qemu'><name>{name}</name><memory unit='MiB'>16</memory>
-        <os><type arch='x86_64' machine='pc'>hvm</type></os><features><acpi/></features><devices><emulator>{emulator}</emulator>
+    xml = f"""<domain type='qemu'><name>{name}</name><memory unit='MiB'>{mebibytes}</memory>
+        <os><type arch='x86_64' machine='pc'>hvm</type>{boot}</os><features><acpi/></features><devices><emulator>{emulator}</emulator>
         <disk type='{kind}'><driver type='{driver}' cache='{cache}'/>{source}<target dev='vda' bus='virtio'/></disk>
         {devices}<controller type='usb' model='none'/><memballoon model='none'/></devices></domain>"""
     host.run("sh", "-c", f'echo "{xml}" | virsh "define /dev/stdin; start {name}"')

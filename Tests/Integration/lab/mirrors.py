@@ -3,6 +3,7 @@
 import base64
 import json
 import re
+import shutil
 import sys
 import time
 
@@ -11,11 +12,11 @@ from lab.bare import token_in
 from lab.commands import TREE, Broken, expect, run, within
 from lab.counting_guest import boot_sector, define, emulator_of
 from lab.gated_machines import Host, UserModeHost
-from lab.linux import unpack
+from lab.linux import linux_kernel, make_initrd, unpack
 from lab.machines import start_ganesha
 from lab.sites import DebianMachine
 
-MODULES = "drbd dm-mod sch_prio sch_netem cls_u32 hmac sha256_generic"
+MODULES = "drbd dm-mod loop sch_prio sch_netem cls_u32 hmac sha256_generic"
 LISTENER = """import socket, time
 line = socket.socket(type=socket.SOCK_DGRAM)
 line.bind(("", %d))
@@ -40,20 +41,23 @@ def boot(host):
 class ReportingGuest:
     """It uses its disk's write cache. Its serial port leads to the switch, past every cut that a `Pair` makes."""
 
-    def __init__(self, site, name, host, source=None, address=ADDRESS):
+    def __init__(self, site, name, host, address=ADDRESS, **disk):
         self.name, self.log, port = name, site.work / f"{name}.reports", 9000 + len(site.logged_guests)
         site.spawn("ip", "netns", "exec", site.switch, sys.executable, "-c", LISTENER % port, stdout=open(self.log, "a"))
         site.logged_guests.append(self)
-        serial = f"<serial type='udp'><source mode='connect' host='{address}' service='{port}'/></serial>"
-        if source:
-            define(host, name, "network", source, devices=serial, cache="none")
-        else:
-            # The size is no multiple of a page or an extent.
-            image = f"/var/lib/libvirt/images/{name}.qcow2"
-            host.shell(f"""echo {base64.b64encode(boot_sector(3, reports=True, caches=True)).decode()} | base64 -d >/tmp/raw
-                && truncate -s 9000960 /tmp/raw && qemu-img convert -O qcow2 /tmp/raw {image}""")
-            define(host, name, "file", f"<source file='{image}'/>", driver="qcow2", devices=serial, cache="none")
+        self.image = f"/var/lib/libvirt/images/{name}.qcow2"
+        self.start(host, f"<serial type='udp'><source mode='connect' host='{address}' service='{port}'/></serial>", **disk)
         host.shell("sync")
+
+    def start(self, host, serial, source=None, size=9000960, data_mebibytes=0):
+        """The default size is no multiple of a page or an extent."""
+        if source:
+            return define(host, self.name, "network", source, devices=serial, cache="none")
+        host.shell(f"""echo {base64.b64encode(boot_sector(3, reports=True, caches=True)).decode()} | base64 -d >/tmp/raw
+            && truncate -s {size} /tmp/raw && qemu-img convert -O qcow2 /tmp/raw {self.image}""")
+        if data_mebibytes:
+            host.shell(f"qemu-io -t none -c 'write 1M {data_mebibytes}M' {self.image}")
+        define(host, self.name, "file", f"<source file='{self.image}'/>", driver="qcow2", devices=serial, cache="none")
 
     def reports(self):
         """The time, the emulator and the byte of each."""
@@ -76,20 +80,51 @@ class ReportingGuest:
         before = self.counters()
         within(seconds, f"{self.name} writes", lambda: self.counters() > before + 3, every=0.2)
 
+    def stalls(self, since, over=3):
+        """The pauses of its writes that are longer than so many seconds, up to now."""
+        times = [since, *(at for at, _, _ in self.reports() if at > since), time.time()]
+        return [later - earlier for earlier, later in zip(times, times[1:]) if later - earlier > over]
+
     def longest_stall(self, since):
-        times = [since] + [at for at, _, _ in self.reports() if at > since]
-        return max(later - earlier for earlier, later in zip(times, times[1:]))
+        return max(self.stalls(since, over=0))
+
+
+class DatabaseGuest(ReportingGuest):
+    """Linux with ext4 and SQLite, which reports each commit. Its hosts have its kernel and initrd in /guest."""
+
+    SCRIPT = r"""mount -t ext4 /dev/vda /mnt; exec 3>/dev/ttyS0; stty -F /dev/ttyS0 raw
+        sql() { sqlite3 -bail /mnt/commits.db "pragma synchronous = extra; $1"; }
+        sql 'create table if not exists commits (number integer primary key, data)'
+        [ "$(sql 'pragma integrity_check')" = ok ] || exit
+        while number=$(sql 'insert into commits (data) values (randomblob(6000)); select count(*) from commits'); do
+            printf "\\$(printf %o $((number % 256)))" >&3
+        done"""
+
+    @classmethod
+    def pack(cls, archive):
+        """Makes the archive that a host unpacks."""
+        (folder := archive.with_suffix("")).joinpath("guest").mkdir(parents=True)
+        make_initrd(folder, cls.SCRIPT, "virtio_blk crc32c_generic", ["/usr/bin/sqlite3"], "sqlite3").rename(folder / "guest/initrd")
+        shutil.copy(linux_kernel(), folder / "guest/kernel")
+        run("tar", "-C", folder, "-cf", archive, "guest")
+
+    def start(self, host, serial):
+        host.shell(f"rm /tmp/raw; mke2fs -q -t ext4 /tmp/raw 64M && qemu-img convert -O qcow2 /tmp/raw {self.image}")
+        define(host, self.name, "file", f"<source file='{self.image}'/>", driver="qcow2", devices=serial, cache="none", mebibytes=128,
+               boot="<kernel>/guest/kernel</kernel><initrd>/guest/initrd</initrd>"
+                    "<cmdline>console=null cryptomgr.notests no_timer_check mitigations=off</cmdline>")
 
 
 class Pair:
     """The pool of docs/start/two-hosts.md. Its hosts are user-mode kernels."""
 
     address, patience, programs, modules = ADDRESS, 120, ("holdfast",), MODULES
+    disk_size, make_volume_group = "256M", "vgcreate vg0 ${DISK}c"
 
     def __init__(self, site, count=2):
         self.site, self.statefile, self.repairs = site, f"nfs://{self.address}{start_ganesha(site)}", []
         disks = {number: site.work / f"host{number}.volumes" for number in range(1, count + 1)}
-        run("truncate", "-s", "256M", *disks.values())
+        run("truncate", "-s", self.disk_size, *disks.values())
         self.make_hosts(disks)
         self.web = ReportingGuest(site, "web", self.hosts[0], address=self.address)
         self.follow_the_page()
@@ -104,10 +139,10 @@ class Pair:
         self.hosts = [self.make_host(number, disk) for number, disk in disks.items()]
         for host in self.hosts:
             # These machines have no udev, systemd or polkit.
-            host.shell("""tr -d - </proc/sys/kernel/random/uuid >/etc/machine-id;
-                echo 'activation { udev_sync=0 udev_rules=0 monitoring=0 }' >/etc/lvm/lvm.conf; vgcreate vg0 ${DISK}c
+            host.shell(f"""tr -d - </proc/sys/kernel/random/uuid >/etc/machine-id;
+                echo 'activation {{ udev_sync=0 udev_rules=0 monitoring=0 }}' >/etc/lvm/lvm.conf; {self.make_volume_group}
                 && ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key
-                && echo 'mkdir /run/sshd; /usr/sbin/sshd' >/etc/lab-boot && . /etc/lab-boot
+                && echo 'mkdir /run/sshd; /usr/sbin/sshd' >>/etc/lab-boot && mkdir /run/sshd && /usr/sbin/sshd
                 && printf 'unix_sock_group = "libvirt"\\nunix_sock_rw_perms = "0770"\\nauth_unix_rw = "none"\\n' >/etc/libvirt/libvirtd.conf && sync && kill -9 $(pidof libvirtd)""")
         for host in self.hosts:
             within(300, "libvirtd answers", lambda: host.shell("virsh uri"), every=2)
@@ -131,8 +166,15 @@ class Pair:
         text = host.shell(f"holdfast {command} --json 2>/dev/null")
         return json.loads(text[text.index("{"):])
 
-    def mirror(self, on=None):
-        used = [mirror for mirror in self.ask("mirror list", on)["mirrors"] if mirror["isUsed"]]
+    def add_mirror(self, name):
+        """Mirrors and protects a VM of `first`, and returns the seconds that the move took."""
+        self.first.shell(f"holdfast vm protect {name}", check=False)
+        begun = time.time()
+        self.first.shell(f"holdfast vm move-disk {name} --mirror {self.second.name} --volume-group vg0", seconds=7200)
+        return time.time() - begun
+
+    def mirror(self, on=None, vm="web"):
+        used = [mirror for mirror in self.ask("mirror list", on)["mirrors"] if mirror["isUsed"] and mirror["vm"] == vm]
         expect(used, "the mirror is listed")
         return used[0]
 
@@ -204,6 +246,17 @@ class Pair:
             if not host.is_on():
                 host.power_on()
         self.wait_until_protected()
+
+
+class EquippedPair(Pair):
+    """Its hosts unpack the archive that `pack` makes, from a fourth disk."""
+
+    def make_host(self, number, disk):
+        if not (archive := self.site.work / "extra.tar").exists():
+            self.pack(archive)
+        host = super().make_host(number, disk, f"ubddr={archive}")
+        host.shell("tar -C / --keep-directory-symlink --skip-old-files -xf ${DISK}d")
+        return host
 
 
 class WireGuardPair(Pair):

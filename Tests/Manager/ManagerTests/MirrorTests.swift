@@ -37,7 +37,7 @@ struct MirrorTests {
     private mutating func report(_ host: Int, _ line: String, _ claim: MirrorClaim = .shared) throws {
         var (side, report) = (MirrorSide(claim: claim), HypervisorReport())
         side.device = try #require(
-            DRBD.devices(in: "version: 8.4.11 (api:1/proto:86-101)\n\n123456: cs:" + line)[path]
+            DRBD.status(in: "version: 8.4.11 (api:1/proto:86-101)\n\n123456: cs:" + line)[path]?.device
         )
         report.mirrors = [path: side]
         pool.reports[host]?.hypervisor = report
@@ -82,9 +82,10 @@ struct MirrorTests {
         for second in 0..<30 {
             let text =
                 "123456: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----\n  " + line(second)
+            let (device, counters) = try #require(DRBD.status(in: text)[path])
             progress.observe(
-                try #require(DRBD.counters(in: text)[path]),
-                of: try #require(DRBD.devices(in: text)[path]),
+                counters,
+                of: device,
                 now: MonotonicInstant(nanoseconds: 0) + .seconds(Double(second))
             )
         }
@@ -137,6 +138,40 @@ struct MirrorTests {
         #expect(choice?.text == "nothing was changed: lab2 has an incomplete copy of vda")
         let growth = pool.ask(GrowMirrorRequest(path: path, bytes: 2 << 20), with: &decider)
         #expect(growth?.isAccepted == false)
+    }
+
+    @Test("from each peer, the mirror of the VM that restarts first is resynced first")
+    mutating func resyncOrder() throws {
+        let mirror = try status.mirror
+        let ranks: [(String, RestartPriority, Int)] = [
+            ("lab2", .bestEffort, 0), ("lab2", .restart, 2), ("lab2", .restart, 1), ("lab2", .restart, 1),
+            ("lab3", .bestEffort, 0),
+        ]
+        let targets = ranks.enumerated().map { index, rank in
+            var (own, vm) = (mirror, VMEntry(name: "vm\(index)", memoryMiB: 1, definitionHash: "a"))
+            (own.path, own.layout.partner, vm.spec.priority, vm.spec.order) = (
+                "\(index)", rank.0, rank.1, rank.2
+            )
+            return (own, Optional(vm))
+        }
+        #expect(MirrorController.waitingResyncs([(mirror, nil)] + targets) == [path, "0", "1", "3"])
+        try report(0, "PausedSyncS ro:Primary/Secondary ds:UpToDate/Inconsistent C r-p---", .sole)
+        try report(1, "PausedSyncT ro:Secondary/Primary ds:Inconsistent/UpToDate C r--u--")
+        #expect(try status.words == "it waits for the resync of another mirror")
+    }
+
+    @Test("the estimate follows the recent pace, and begins anew with each resync")
+    func remainingTime() {
+        var time = RemainingTime()
+        func minutes(_ percent: Int?, second: Double) -> Int? {
+            time.minutes(at: percent, now: MonotonicInstant(nanoseconds: 0) + .seconds(second))
+        }
+        #expect([minutes(0, second: 0), minutes(1, second: 30), minutes(1, second: 50)] == [nil, 50, 50])
+        #expect((2...6).map { minutes($0, second: 60 + Double($0)) }.last == 12)
+        #expect(minutes(7, second: 67) == 2)
+        #expect(
+            [minutes(3, second: 70), minutes(nil, second: 71), minutes(9, second: 500)] == [nil, nil, nil]
+        )
     }
 
     @Test("a choice overrules the other claim until both hosts have followed it [MIRROR-7]")

@@ -22,7 +22,7 @@ struct RecordSettingsTests {
             "on-guest-storage-loss": "wait", "protect-new-vms": "true", "shutdown-limit": "50s",
             "on-uplink-loss": "stay",
             "test-failover-after": "never", "acknowledged-warnings": "softdog",
-            "host-crash-window": "off", "floating-addresses": "10.0.0.9",
+            "host-crash-window": "off", "mirror-resync-rate": "200", "floating-addresses": "10.0.0.9",
             "shared-devices": "/dev/nbd0,/dev/drbd*", "unprobed-networks": "br0",
         ])
         change.alerts = mail(to: "a@x")

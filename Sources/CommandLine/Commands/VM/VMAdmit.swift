@@ -26,7 +26,7 @@ struct VMAdmit: ParsableCommand {
     func run() throws {
         let deadline = BootClock().now() + StartHook.limit - .seconds(0.5)
         // A manager that has said "not yet" ends the wait itself, and may be opening a mirror.
-        let latest = BootClock().now() + StartHook.mirrorLimit + .seconds(1)
+        let latest = BootClock().now() + StartHook.mirrorLimit
         let domain = HookDomain.fromStandardInput()
         let finding = HookLists(folder: lists).finding(about: domain, uuid: uuid)
         let silenceEnds = finding == .unrelated ? BootClock().now() + StartHook.unrelatedLimit : deadline

@@ -28,20 +28,16 @@ package final class DRBDDriver: MirrorDriver, Sendable {
         self.key = key
     }
 
-    package func devices() -> [String: MirrorDevice]? {
-        guard var all = DRBD.devices() else { return nil }
-        for (path, device) in all {
-            all[path]?.isSplit = DRBDResource.isSplit(path, device)
-            all[path]?.bytes = DRBD.bytes(of: path)
-            if device.disk != .diskless, device.disk != .unknown {
-                all[path]?.sectorBytes = DRBD.sectorBytes(of: path)
-            }
-            all[path]?.formerKey = DRBDResource.formerKey(of: path, present: key())
+    package func status() -> [String: (device: MirrorDevice, counters: MirrorCounters)]? {
+        guard var all = DRBD.status() else { return nil }
+        for case (let path, (var device, _)) in all {
+            (device.isSplit, device.bytes) = (DRBDResource.isSplit(path, device), DRBD.bytes(of: path))
+            if device.hasDisk { device.sectorBytes = DRBD.sectorBytes(of: path) }
+            device.formerKey = DRBDResource.formerKey(of: path, present: key())
+            all[path]?.device = device
         }
         return all
     }
-
-    package func counters() -> [String: MirrorCounters] { DRBD.counters() }
 
     package func permit(_ mirror: DiskMirror, _ isPermitted: Bool) -> Bool {
         (try? DRBDResource(mirror).permit(isPermitted)) != nil
@@ -91,6 +87,8 @@ package final class DRBDDriver: MirrorDriver, Sendable {
             try resource.resize()
             try LibvirtConnection(uri: libvirtURI).resize(mirror.path, in: uuid, bytes: mirror.bytes)
         case .remove: try resource.remove()
+        case .pauseResync(let isPaused): try resource.pauseResync(isPaused)
+        case .tune(let tuning): try resource.tune(tuning)
         }
     }
 }

@@ -71,7 +71,13 @@ final class DiskMoveRunner: Sendable {
             case .checking: try TargetFolder(move.request, connection)?.writeTestFile(of: host)
             case .planning: result.copies = try copier.plan { inspector.knowledge(connection) }
             case .copying:
-                try copier.copy { percent in report(.copying) { $0.percent = max($0.percent, percent) } }
+                var time = RemainingTime()
+                try copier.copy { percent in
+                    report(.copying) {
+                        $0.percent = max($0.percent, percent)
+                        $0.minutesLeft = time.minutes(at: $0.percent, now: BootClock().now())
+                    }
+                }
                 result.percent = 100
                 result.isGuestRunning = try connection.domain(move.uuid)?.state == .running
             case .switching: try copier.switchOver()

@@ -45,6 +45,8 @@ package struct VMReport: Codable, Sendable, Equatable {
     package var localDisk: String?
     /// How much of the VM's disks is copied, from 0 to 100; nil unless they are being moved.
     package var diskMovePercent: Int?
+    /// An estimate of how long that copy still takes; nil until it has made some progress.
+    package var diskMoveMinutesLeft: Int?
     /// Why one host's failure would keep the VM down in spite of its priority; nil if nothing is known.
     package var risk: String?
     package var uuid = ""

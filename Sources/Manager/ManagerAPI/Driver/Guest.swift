@@ -55,8 +55,8 @@ package struct Guest: Hashable, Sendable {
     package var lostDisk: String?
     /// Why the guest's emulator can never write again, such as `Ceph has blocklisted its client of rbd/web`.
     package var writeBan: String?
-    /// A disk of the guest is known to hang, so its emulator is not expected to end.
-    package var hasHungDisk = false
+    /// A mirror of the guest whose disk hangs on this host, so that its emulator is not expected to end.
+    package var hungDisk: String?
 
     /// Why a guest is paused.
     package enum Pause: String, Codable, Sendable { case diskError, asleep, person }

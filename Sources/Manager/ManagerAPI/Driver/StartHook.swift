@@ -10,8 +10,9 @@ package enum StartHook {
     package static let decisionLimit = TimeSpan.seconds(6)
     /// The hook gives up after this time; libvirt lists no domain while it waits.
     package static let limit = TimeSpan.seconds(8)
-    /// Both wait this long instead for a start that lacks nothing but its open mirror.
-    package static let mirrorLimit = TimeSpan.seconds(30)
+    /// The same two limits for a start that lacks nothing but its open mirror.
+    package static let mirrorDecisionLimit = TimeSpan.seconds(30)
+    package static let mirrorLimit = TimeSpan.seconds(31)
     /// How long the manager has to object to a domain that the hook has found unrelated to the pool.
     package static let unrelatedLimit = TimeSpan.seconds(1)
     /// The UUID of the domain that `pool check` tries to start.

@@ -3,10 +3,7 @@
 /// No call blocks.
 package protocol MirrorDriver: AnyObject {
     /// What the kernel says now, by path; nil if it cannot be asked.
-    func devices() -> [String: MirrorDevice]?
-
-    /// The present counters of each device, by path.
-    func counters() -> [String: MirrorCounters]
+    func status() -> [String: (device: MirrorDevice, counters: MirrorCounters)]?
 
     /// Sets whether DRBD's fence handler succeeds; false if that has failed.
     func permit(_ mirror: DiskMirror, _ isPermitted: Bool) -> Bool
@@ -52,6 +49,21 @@ package enum MirrorAction: Hashable, Sendable {
     /// Takes the new size, and tells the domain with this UUID.
     case resize(uuid: String)
     case remove
+    /// Makes a resync wait for others, or with false lets it go on.
+    case pauseResync(Bool)
+    case tune(MirrorTuning)
+}
+
+/// The options of an attached disk that change during its life; safety depends on none of them.
+package struct MirrorTuning: Hashable, Sendable {
+    /// The highest rate of a resync, in MiB a second.
+    package let resyncRate: Int
+    /// A move of disks is copying to the mirror, and so writes to all of it.
+    package let isFilling: Bool
+
+    package init(resyncRate: Int, isFilling: Bool) {
+        (self.resyncRate, self.isFilling) = (resyncRate, isFilling)
+    }
 }
 
 /// DRBD's counts of requests on one side of a mirror, from /proc/drbd.
@@ -110,6 +122,8 @@ package struct MirrorDevice: Codable, Hashable, Sendable {
     package var isSplit = false
     /// How much of a resync is done, from 0 to 100; nil without one.
     package var resyncPercent: Int?
+    /// This side holds the resync up, or would hold one up.
+    package var isResyncPaused = false
     /// The device's present size; nil if that is not known.
     package var bytes: Int?
     /// The logical sector size of the local disk, in bytes; nil without a disk.
@@ -117,6 +131,10 @@ package struct MirrorDevice: Codable, Hashable, Sendable {
     package var formerKey: FormerKey?
 
     package init() {}
+
+    package var hasDisk: Bool { disk != .diskless && disk != .unknown }
+
+    package var isResyncTarget: Bool { link == .connected && disk == .inconsistent && peerDisk == .upToDate }
 
     package var isInSync: Bool { link == .connected && disk == .upToDate && peerDisk == .upToDate }
 

@@ -42,6 +42,8 @@ package struct MirrorReport: Codable, Equatable, Sendable {
     package var state = State.creating
     /// From 0 to 100; nil unless it is `resyncing`.
     package var resyncPercent: Int?
+    /// An estimate of how long the resync still takes; nil while it waits, or has only just begun.
+    package var resyncMinutesLeft: Int?
     /// The mirror's state as a sentence.
     package var note = ""
     package var copies: [Copy] = []

@@ -45,12 +45,16 @@ package struct RecordSettings: Codable, Hashable, Sendable {
     package var unprobedNetworks: String?
     /// A VM is suspected if its host dies within this many seconds of its start; 0 for never.
     package var suspectSeconds: Int?
+    /// The highest rate of a mirror's resync, in MiB a second.
+    package var resyncRate: Int?
     package var rules: [PlacementRule]?
     /// By the host's name.
     package var hosts: [String: HostSpec]?
 
     package static let defaultSuspectSeconds = 120
     package static let defaultShutdownLimitSeconds = 180
+    /// Half of what a link of 1 Gbit/s carries.
+    package static let defaultResyncRate = 60
     package static let defaultParallelMoves = 2
     package static let defaultStorageLossSeconds = 60
     private static let defaultMigrationLimitSeconds = 600
@@ -111,6 +115,7 @@ package struct RecordSettings: Codable, Hashable, Sendable {
         try read(.sharedDevices, into: &sharedDevices)
         try read(.unprobedNetworks, into: &unprobedNetworks)
         try read(.suspectSeconds, into: &suspectSeconds)
+        try read(.resyncRate, into: &resyncRate)
         try read(.rules, into: &rules)
         try read(.hosts, into: &hosts)
     }
@@ -199,6 +204,12 @@ extension RecordSettings: SettingsTable {
             \.suspectSeconds,
             SettingKind.seconds(10...3600).or("off", for: 0).optional(default: defaultSuspectSeconds),
             "A VM is held when hosts keep dying within this time of its start."
+        ),
+        SettingRow(
+            "mirror-resync-rate",
+            \.resyncRate,
+            SettingKind.count(1...700).optional(default: defaultResyncRate),
+            "How many MiB a second a resync covers at most; take half of what the disks and the link can do."
         ),
         SettingRow(
             "floating-addresses",

@@ -118,6 +118,8 @@ package struct DiskMoveStep: Codable, Hashable, Sendable {
     package var isOver = false
     /// How much is copied, from 0 to 100.
     package var percent = 0
+    /// How long the copy still takes, as `RemainingTime` estimates it.
+    package var minutesLeft: Int?
     /// After planning, the copies to make.
     ///
     /// After switching, the copies that the VM now uses, even if the switch failed.

@@ -39,12 +39,14 @@ package struct MirrorSide: Codable, Hashable, Sendable {
     /// Why an action that is still needed has failed.
     var failure: String?
     var partialFailure: PartialFailure?
+    /// How long the resync still takes, as `RemainingTime` estimates it.
+    var minutesLeft: Int?
     /// As in `MirrorReport.Copy`.
     var equalAt: Int64?
     var usedAt: Int64?
 
     /// Whether the host has neither attached its volume nor failed to.
-    var isAttaching: Bool { [.diskless, .unknown].contains(device.disk) && failure == nil }
+    var isAttaching: Bool { !device.hasDisk && failure == nil }
 
     /// Takes a new state of the device; the former one held until `wallSeconds`.
     mutating func follow(_ new: MirrorDevice, at wallSeconds: Int64?) {

@@ -74,6 +74,8 @@ struct MirrorStatus {
         return devices.contains(where: \.isInSync) ? 100 : devices.compactMap(\.resyncPercent).max() ?? 0
     }
 
+    var minutesLeft: Int? { sides.values.compactMap(\.minutesLeft).max() }
+
     /// The mirror's state as a sentence.
     var words: String {
         let failures = mirror.hosts.compactMap { host in sides[host]?.failure.map { "on \(host), \($0)" } }
@@ -82,7 +84,10 @@ struct MirrorStatus {
         case .current:
             return mirror.stage == .ready
                 ? "both copies are current" : failures.first ?? "it grows when its VM runs"
-        case .resyncing: return "\(resyncPercent) % done"
+        case .resyncing:
+            return sides.values.contains(where: \.device.isResyncPaused)
+                ? "it waits for the resync of another mirror"
+                : "\(resyncPercent) % done" + RemainingTime.suffix(minutes: minutesLeft)
         case .removing: return failures.first ?? "its hosts delete their copies"
         case .creating:
             let hasVolumes = sides.values.count { $0.device.link == .connecting } == 2

@@ -14,7 +14,9 @@ extension ReportBuilder {
         {
             (report.state, report.note) = (.degraded, "\(host) does not report")
         }
-        if report.state == .resyncing { report.resyncPercent = status.resyncPercent }
+        if report.state == .resyncing {
+            (report.resyncPercent, report.resyncMinutesLeft) = (status.resyncPercent, status.minutesLeft)
+        }
         report.copies = mirror.hosts.map { host in
             var copy = MirrorReport.Copy(host: host)
             let side = status.sides[host]

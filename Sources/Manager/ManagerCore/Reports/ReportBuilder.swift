@@ -57,6 +57,7 @@ package struct ReportBuilder {
         if let media = entry.storage.missingMedia { remarks.append(.mediumMissing(media: media)) }
         if let move = entry.storage.move, move.isOpen, move.step(reports)?.stage != .finishing {
             report.diskMovePercent = move.percent(reports)
+            report.diskMoveMinutesLeft = move.step(reports)?.minutesLeft
             remarks.append(.disksMoving(target: "\(move.request.target)", progress: move.words(reports)))
         }
         report.describe(status, remarks)

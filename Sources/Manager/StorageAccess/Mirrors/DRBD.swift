@@ -7,7 +7,7 @@ package enum DRBD {
     /// Each mirror has a folder here, which integrations/drbd/drbd-handler reads too.
     static let runFolder = "/run/holdfast/mirrors"
     private static let prefix = "/dev/drbd"
-    private static let status = "/proc/drbd"
+    private static let statusFile = "/proc/drbd"
 
     /// The device path for a random number, far above the numbers that people choose.
     package static func path(drawn number: Int) -> String { "\(prefix)\(100_000 + number % 900_000)" }
@@ -19,15 +19,10 @@ package enum DRBD {
     /// All devices by their paths; nil if the kernel cannot be asked.
     ///
     /// It does not block.
-    package static func devices() -> [String: MirrorDevice]? { statusText().map(devices(in:)) }
-
-    /// The counters of all devices by their paths; it does not block.
-    package static func counters() -> [String: MirrorCounters] { counters(in: statusText() ?? "") }
-
-    private static func statusText() -> String? {
+    package static func status() -> [String: (device: MirrorDevice, counters: MirrorCounters)]? {
         do throws(SystemError) {
-            return String(decoding: try SmallFile.read(status, limit: 1 << 20), as: UTF8.self)
-        } catch { return error.name == "ENOENT" ? "" : nil }
+            return status(in: String(decoding: try SmallFile.read(statusFile, limit: 1 << 20), as: UTF8.self))
+        } catch { return error.name == "ENOENT" ? [:] : nil }
     }
 
     /// The logical sector size of a device that has its disk, in bytes.
@@ -44,40 +39,24 @@ package enum DRBD {
     }
 
     /// Reads the text of /proc/drbd.
-    static func devices(in text: String) -> [String: MirrorDevice] {
-        var (devices, path) = ([String: MirrorDevice](), "")
-        for words in lines(of: text) {
+    static func status(in text: String) -> [String: (device: MirrorDevice, counters: MirrorCounters)] {
+        var (all, path) = ([String: (device: MirrorDevice, counters: MirrorCounters)](), "")
+        for line in text.split(separator: "\n") {
+            guard case let words = line.split(whereSeparator: \.isWhitespace), words.count > 1 else {
+                continue
+            }
             if words[1].hasPrefix("cs:") {
                 path = prefix + words[0].dropLast()
-                devices[path] = MirrorDevice(words)
+                all[path] = (MirrorDevice(words), MirrorCounters())
+            } else if words[0].hasPrefix("ns:") {
+                all[path]?.counters = MirrorCounters(words)
             } else if words[1].hasPrefix("sync'ed:") {
-                devices[path]?.resyncPercent = Int(
+                all[path]?.device.resyncPercent = Int(
                     words[1...].joined().dropFirst(8).prefix(while: \.isNumber)
                 )
             }
         }
-        return devices
-    }
-
-    /// Reads the lines of /proc/drbd such as `ns:0 nr:0 dw:0 dr:0 al:0 bm:0 lo:0 pe:0`.
-    static func counters(in text: String) -> [String: MirrorCounters] {
-        var (all, path) = ([String: MirrorCounters](), "")
-        for words in lines(of: text) {
-            if words[1].hasPrefix("cs:") { path = prefix + words[0].dropLast() }
-            guard words[0].hasPrefix("ns:") else { continue }
-            func number(_ name: String) -> Int {
-                words.first { $0.hasPrefix(name + ":") }.flatMap { Int($0.dropFirst(name.count + 1)) } ?? 0
-            }
-            var counters = MirrorCounters()
-            (counters.atDisk, counters.atPeer, counters.sent) = (number("lo"), number("pe"), number("ns"))
-            counters.diskWork = ["dw", "dr", "al", "bm"].map(number).reduce(0, +)
-            all[path] = counters
-        }
         return all
-    }
-
-    private static func lines(of text: String) -> [[Substring]] {
-        text.split(separator: "\n").map { $0.split(whereSeparator: \.isWhitespace) }.filter { $0.count > 1 }
     }
 
     /// Throws unless DRBD 8.4 is there, and loads it if need be.
@@ -86,10 +65,10 @@ package enum DRBD {
         guard SmallFile.exists("/sbin/lvm") else { throw ToolFailure("lvm2 is not installed") }
         // Have systemd load the module, as the manager's unit must not. Check PID 1 first, or systemctl could
         // reach the machine outside this namespace.
-        if !SmallFile.exists(status), SmallFile.firstLine(of: "/proc/1/comm") == "systemd" {
+        if !SmallFile.exists(statusFile), SmallFile.firstLine(of: "/proc/1/comm") == "systemd" {
             _ = try? ProgramRun.tool("/bin/systemctl", ["start", "modprobe@drbd.service"])
         }
-        guard let version = SmallFile.firstLine(of: status) else {
+        guard let version = SmallFile.firstLine(of: statusFile) else {
             throw ToolFailure("the kernel module drbd does not load; see 'modprobe drbd'")
         }
         guard version.hasPrefix("version: 8.4.") else {
@@ -122,7 +101,20 @@ extension MirrorDevice {
         (isPrimary, isPeerPrimary) = (words[2].hasPrefix("ro:Primary"), words[2].hasSuffix("/Primary"))
         link = words[1] == "cs:StandAlone" ? .off : words[2].hasSuffix("/Unknown") ? .connecting : .connected
         isFrozen = isPrimary && words.last?.first == "s"
+        isResyncPaused = words.last?.contains("u") == true
         // Count the peer as outdated unless the protocol is C; others acknowledge before the peer writes.
         if link == .connected, words[4] != "C" { peerDisk = .outdated }
+    }
+}
+
+extension MirrorCounters {
+    /// Reads a line such as `ns:0 nr:0 dw:0 dr:0 al:0 bm:0 lo:0 pe:0`.
+    fileprivate init(_ words: [Substring]) {
+        func number(_ name: String) -> Int {
+            words.first { $0.hasPrefix(name + ":") }.flatMap { Int($0.dropFirst(name.count + 1)) } ?? 0
+        }
+        self.init()
+        (atDisk, atPeer, sent) = (number("lo"), number("pe"), number("ns"))
+        diskWork = ["dw", "dr", "al", "bm"].map(number).reduce(0, +)
     }
 }

@@ -29,9 +29,13 @@ package struct DRBDResource: Sendable {
     private var volume: String { "/dev/\(mirror.layout.volumeGroup)/\(name)" }
 
     private static let fencing = "--fencing=resource-and-stonith"
-    /// The disk options; they raise the resync rate, which DRBD's defaults cut to 250 KiB/s under load.
+    /// The activity log, in extents of 4 MiB; a write outside them waits for a write of metadata first.
+    ///
+    /// After a crash, a resync compares all extents that were written, up to these 128 GiB.
+    private static let largeLog = "--al-extents=32768"
+    /// With `c-min-rate=0`, a resync keeps its rate beside a guest; DRBD's default is then 250 KiB/s.
     private static let diskOptions = [
-        fencing, "--on-io-error=detach", "--c-fill-target=1M", "--c-min-rate=20M", "--c-max-rate=1G",
+        fencing, largeLog, "--on-io-error=detach", "--c-min-rate=0",
     ]
 
     package init(_ mirror: DiskMirror) {
@@ -39,8 +43,8 @@ package struct DRBDResource: Sendable {
     }
 
     private func device() throws -> MirrorDevice? {
-        guard let all = DRBD.devices() else { throw ToolFailure("/proc/drbd cannot be read") }
-        return all[mirror.path]
+        guard let all = DRBD.status() else { throw ToolFailure("/proc/drbd cannot be read") }
+        return all[mirror.path]?.device
     }
 
     private func setup(_ arguments: String..., with more: [String] = []) throws {
@@ -115,7 +119,8 @@ package struct DRBDResource: Sendable {
     /// Makes or activates both volumes, the metadata first, so that no crash leaves it old on blank data.
     private func provide(in group: VolumeGroup, isBlank: Bool) throws {
         try provideMetadata(for: mirror.bytes, in: group)
-        if isBlank { try metadata("create-md") }
+        // With the default stripe, DRBD would silently cut the activity log down to 6,433 extents.
+        if isBlank { try metadata("create-md", "--al-stripes=1", "--al-stripe-size-kB=256") }
         guard group.volumes[name] == nil else { return try group.provide(name, bytes: 0) }
         if group.volumes[draft] == nil { try SmallFile.remove(folder + "/zeroed") }
         try group.provide(draft, bytes: mirror.bytes)
@@ -197,6 +202,20 @@ package struct DRBDResource: Sendable {
         do { try attach(sectors: max(agreed, mirror.bytes / 512)) } catch  where agreed > 0 {
             try attach(sectors: agreed)
         }
+    }
+
+    package func tune(_ tuning: MirrorTuning) throws {
+        // A change of its size empties the activity log. Otherwise the first crash after a move of disks
+        // would compare the whole disk.
+        let log = tuning.isFilling ? "--al-extents=1237" : Self.largeLog
+        // A resync keeps the requests of a tenth of a second under way; with fewer, latency would limit it.
+        let rate = tuning.resyncRate
+        let rates = ["--resync-rate=\(rate)M", "--c-max-rate=\(rate)M", "--c-fill-target=\(rate * 100)K"]
+        try setup("disk-options", minor, log, with: rates)
+    }
+
+    package func pauseResync(_ isPaused: Bool) throws {
+        try setup(isPaused ? "pause-sync" : "resume-sync", minor)
     }
 
     package func remove() throws {

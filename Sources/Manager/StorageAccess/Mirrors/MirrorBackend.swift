@@ -14,7 +14,7 @@ struct MirrorBackend: DiskBackend {
         self.path = path
     }
 
-    func probe() -> DiskFault? { DRBD.devices()?[path]?.isFrozen == true ? .failing : nil }
+    func probe() -> DiskFault? { DRBD.status()?[path]?.device.isFrozen == true ? .failing : nil }
 
     /// Passes the gate: a write waits for the peer, or goes to a copy from which no other host starts.
     var passage: GatePassage { .passes }

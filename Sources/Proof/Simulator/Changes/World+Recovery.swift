@@ -95,9 +95,11 @@ extension World {
     }
 
     private func pursueRecovery() {
-        guard let pool, var run = pool.run.take(), run.host.isUp, run.host.boot == run.boot,
-            time < run.deadline
-        else { return }
+        guard let pool, var run = pool.run.take(), run.host.isUp, run.host.boot == run.boot else { return }
+        guard time < run.deadline else {
+            // An isolated host answers nobody, so the operator resets it, as the manual says.
+            return hosts.filter { $0.gate?.isClosed == true }.forEach { reset($0, .person) }
+        }
         let unreachable = fabric.unreachable(from: run.host.index).without(run.host.index)
         var answers: [Int: RecoveryAnswer] = [:]
         for entry in run.pool.hosts where !unreachable.contains(HostIndex(entry.row)) {

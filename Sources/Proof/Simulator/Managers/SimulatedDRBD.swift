@@ -52,14 +52,10 @@ final class SimulatedDRBD: MirrorDriver {
     /// Nil on a clone, which has no volume.
     private func side(_ path: String) -> Int? { world.mirrors[path]?.machines.firstIndex { $0 === host } }
 
-    func devices() -> [String: MirrorDevice]? {
+    func status() -> [String: (device: MirrorDevice, counters: MirrorCounters)]? {
         world.mirrors.reduce(into: [:]) { all, entry in
-            all[entry.key] = side(entry.key).map { entry.value.pair[$0] }
+            all[entry.key] = side(entry.key).map { (entry.value.pair[$0], entry.value.counters(of: $0)) }
         }
-    }
-
-    func counters() -> [String: MirrorCounters] {
-        world.mirrors.reduce(into: [:]) { $0[$1.key] = side($1.key).map($1.value.counters) }
     }
 
     func permit(_ mirror: DiskMirror, _ isPermitted: Bool) -> Bool {

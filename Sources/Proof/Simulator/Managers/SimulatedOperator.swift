@@ -64,7 +64,8 @@ final class SimulatedOperator: OperatorPort {
             let isAwaited =
                 call.kind == .clone
                 ? host.hypervisor?.waitingClones.removeValue(forKey: call.name) != nil
-                : host.now - askedAt < (world.mirrors.isEmpty ? StartHook.limit : StartHook.mirrorLimit)
+                : host.now - askedAt
+                    < (world.mirrors.isEmpty ? StartHook.limit : StartHook.mirrorDecisionLimit)
             if answer.isAccepted, isAwaited { host.hypervisor?.begin(call, definition) }
         } else if protections.remove(answer.id) == nil {
             unanswered -= 1

@@ -146,6 +146,7 @@
             case .mirrorLinkWithoutDisk: .search
             case .mirrorLinkUnadmitted, .mirrorAttachUnadmitted, .mirrorAdmitsAtOnce: .search
             case .hungPeerKept, .hungPeerRejoins: .template("mirror-hung-peer", seed: 1)
+            case .hungDiskWithoutStandby: .template("mirror-hung-disk-stays", seed: 1)
             case .hungDiskKept: .template("mirror-hung-disk", seed: 1)
             case .diskSwitchNotRecorded: .template("death-after-disk-move", seed: 1)
             case .openFilesIgnored: .byHand(seed: 11)

@@ -21,7 +21,7 @@
             case .mirrorKeepsOldPrimary, .mirrorResumesOldCopy: "MIRROR-5"
             case .mirrorBlankAtOnce, .mirrorLinkWithoutDisk: "MIRROR-6"
             case .mirrorLinkUnadmitted, .mirrorAttachUnadmitted, .mirrorAdmitsAtOnce: "MIRROR-8"
-            case .hungPeerKept, .hungPeerRejoins, .hungDiskKept: "MIRROR-11"
+            case .hungPeerKept, .hungPeerRejoins, .hungDiskKept, .hungDiskWithoutStandby: "MIRROR-11"
             case .diskSwitchNotRecorded: "OWN-6"
             case .unverifiedAgentBelieved, .livingHostVerifies, .selfFenceVerifies: "DEAD-6"
             case .restartForgetsCertificate, .restartIntoQuarantine: "CONF-6"

@@ -43,7 +43,16 @@ extension Template {
             stage.expect(world.places(ofVM: vm) == [1], "it runs on the other host", in: world)
             stage.expect(world.stalledSeconds(in: 20).longest <= 15, "it writes there", in: world)
         },
-        withMirror("mirror-hung-peer", "the guest goes on without a peer whose disk hangs") {
+        withMirror("mirror-hung-disk-stays", "a VM that could not restart waits for its disk") {
+            stage,
+            world,
+            vm in
+            for host in 0..<2 { world.cutStorage(of: host) }
+            world.strike(.hangVolumes, on: 0)
+            world.run(for: .seconds(45))
+            stage.expect(world.places(ofVM: vm) == [0], "it is not killed", in: world)
+        },
+        withMirror("mirror-hung-peer", "the guest goes on without a peer that hangs", recovery: 160) {
             stage,
             world,
             _ in
@@ -59,9 +68,12 @@ extension Template {
     ]
 
     /// A pool of two; `faults` gets the number of a mirrored VM on the first host.
+    ///
+    /// Both copies must be current `recovery` seconds after the repair.
     private static func withMirror(
         _ name: String,
         _ summary: String,
+        recovery: Double = 40,
         _ faults: @escaping @Sendable (Stage, World, Int) -> Void
     ) -> Template {
         Template(name, summary) { stage in
@@ -72,9 +84,7 @@ extension Template {
             stage.expect(Array(world.usedMirrors.values) == [true], "one VM is mirrored", in: world)
             faults(stage, world, world.places(ofVM: 0) == [0] ? 0 : 1)
             stage.mend(world)
-            world.run(for: .seconds(40))
-            // The pause after a dropped peer can be longer.
-            if name == "mirror-hung-peer" { world.run(for: .seconds(120)) }
+            world.run(for: .seconds(recovery))
             stage.keeps(world)
             stage.expect(world.areGuestsPlaced, "every VM runs, with two current copies", in: world)
         }

@@ -419,8 +419,10 @@ final class GuestController: LoopPart {
         // A vanished path counts only after a disk error, because the open file may still work.
         let lost = guest.pause == .diskError ? missing.all : missing.failing
         seen.lostDisk = guest.lostDisk ?? (lost.isEmpty ? nil : vm.disksInUse.first(where: lost.contains))
-        if let disk = seen.lostDisk {
-            seen.hasRefuge = hasRefuge(vm, disk, needsLogin: guest.lostDisk != nil)
+        if let disk = seen.lostDisk ?? guest.hungDisk {
+            seen.hasRefuge =
+                hasRefuge(vm, disk, needsLogin: guest.lostDisk != nil)
+                || guest.hungDisk != nil && settings.mutation.hungDiskWithoutStandby
             seen.storageLossSeconds = core?.orders.record?.settings.storageLossSeconds
         }
         return seen

@@ -1,4 +1,5 @@
 import DaemonAPI
+import FailoverPlanner
 import ManagerAPI
 import PoolModel
 
@@ -17,6 +18,9 @@ final class MirrorController: LoopPart {
         /// Since when `failed` has kept failing.
         var failedSince = MonotonicInstant.distantFuture
         var progress = MirrorProgress()
+        var resyncTime = RemainingTime()
+        /// The options that were last set, with the `diskToken` of that time.
+        var tuned: (tuning: MirrorTuning, diskToken: String?)?
         var pauses: [MirrorAction: MonotonicInstant] = [:]
     }
 
@@ -28,6 +32,8 @@ final class MirrorController: LoopPart {
     private var memories: [String: Memory] = [:]
     /// The UUIDs of the VMs whose start by hand waits only for their mirrors.
     private var handStarts: Set<String> = []
+    /// The paths of the mirrors whose resync waits for another.
+    private var waiting: Set<String> = []
     private var generation = ""
     private var sparedAt = MonotonicInstant.distantPast
     private(set) var isIdle = true
@@ -101,10 +107,10 @@ final class MirrorController: LoopPart {
         }
         let own = digest.mirrors.filter { $0.mirror.hosts.contains(settings.host) }
         for (mirror, _) in own { takeOutcome(of: mirror.path, drbd) }
-        guard let devices = drbd.devices() else { return memories.keys.forEach { memories[$0]?.rule = nil } }
+        guard let status = drbd.status() else { return memories.keys.forEach { memories[$0]?.rule = nil } }
         handStarts = handStarts.filter { uuid in homes.report.claims?.contains { $0.uuid == uuid } == true }
         var sides: [String: MirrorSide] = [:]
-        let counters = drbd.counters()
+        waiting = Self.waitingResyncs(own.filter { status[$0.mirror.path]?.device.isResyncTarget == true })
         isIdle = true
         for (mirror, vm) in own {
             let index = guests.firstIndex {
@@ -115,20 +121,16 @@ final class MirrorController: LoopPart {
             var side =
                 hypervisor.mirrors?[mirror.path]
                 ?? MirrorSide(claim: mirror.stage == .creating ? .shared : .unknown)
-            side.follow(devices[mirror.path] ?? MirrorDevice(), at: host.wallSeconds)
-            memories[mirror.path, default: Memory()].progress.observe(
-                counters[mirror.path] ?? MirrorCounters(),
-                of: side.device,
-                now: host.now()
-            )
+            let (device, counters) = status[mirror.path] ?? (MirrorDevice(), MirrorCounters())
+            side.follow(device, at: host.wallSeconds)
+            memories[mirror.path, default: Memory()].progress.observe(counters, of: device, now: host.now())
             let rule = decide(mirror, &side, vm, index.map { guests[$0] }, drbd)
             sides[mirror.path] = side
             // Do not detach the disk by force: the kernel panics if it then completes a request after all.
             if side.partialFailure == .diskHung, side.device.isInSync, !settings.mutation.hungDiskKept,
                 let index
             {
-                guests[index].writeBan = "this host's disk below \(mirror.device) hangs"
-                guests[index].hasHungDisk = true
+                guests[index].hungDisk = mirror.path
             }
             guard rule.isLost, let index else { continue }
             guests[index].writeBan = "this host no longer has a current copy of \(mirror.device)"
@@ -136,6 +138,14 @@ final class MirrorController: LoopPart {
         }
         memories = memories.filter { sides[$0.key] != nil }
         hypervisor.mirrors = sides.isEmpty ? nil : sides
+    }
+
+    /// From each peer, only the mirror of the VM that would restart first is resynced.
+    static func waitingResyncs(_ targets: [(mirror: DiskMirror, vm: VMEntry?)]) -> Set<String> {
+        let last = PlannerRank(isBestEffort: true, order: -1)
+        let queues = Dictionary(grouping: targets) { Set($0.mirror.hosts) }.values
+        let waiting = queues.flatMap { $0.sorted { $0.vm?.rank ?? last < $1.vm?.rank ?? last }.dropFirst() }
+        return Set(waiting.map(\.mirror.path))
     }
 
     private func decide(
@@ -169,6 +179,8 @@ final class MirrorController: LoopPart {
         }
         memory.rule = rule
         var actions = side.actions(for: mirror, on: settings.host, rule, guest: guest)
+        actions += tuningActions(for: mirror, side, memory, vm)
+        side.minutesLeft = memory.resyncTime.minutes(at: side.device.resyncPercent, now: host.now())
         if memory.failed.map(actions.contains) != true { (side.failure, side.refused) = (nil, nil) }
         let found = partialFailure(of: side, memory)
         if exchange(&side.partialFailure, with: found) != found, let found { warn(of: found, in: mirror) }
@@ -184,6 +196,23 @@ final class MirrorController: LoopPart {
         }
         if memory.progress.stallOnset != nil || side.claim == .sole && !rule.isRecorded { isIdle = false }
         return rule
+    }
+
+    private func tuningActions(for mirror: DiskMirror, _ side: MirrorSide, _ memory: Memory, _ vm: VMEntry?)
+        -> [MirrorAction]
+    {
+        // They can block on a part that hangs, and would then hold up a more urgent action.
+        guard side.device.hasDisk, !side.device.isFrozen, memory.progress.stallOnset == nil,
+            mirror.stage != .removing
+        else { return [] }
+        let tuning = MirrorTuning(
+            resyncRate: core?.orders.record?.settings.resyncRate ?? RecordSettings.defaultResyncRate,
+            isFilling: vm?.isFilling(mirror) == true
+        )
+        let waits = waiting.contains(mirror.path)
+        let isTuned = memory.tuned?.tuning == tuning && memory.tuned?.diskToken == side.diskToken
+        return (side.device.isResyncPaused == waits ? [] : [.pauseResync(waits)])
+            + (isTuned ? [] : [.tune(tuning)])
     }
 
     private func partialFailure(of side: MirrorSide, _ memory: Memory) -> MirrorSide.PartialFailure? {
@@ -215,14 +244,14 @@ final class MirrorController: LoopPart {
             side.device.disk == .consistent && side.claim == .shared && rule.peerHasData
             && peer?.device.isPrimary == false
             && vm.map { vm in
-                vm.needsStart && vm.wait?.isQueued == true || isOfFormerLife(vm)
+                vm.needsStart && vm.wait?.isQueued == true || isOfFormerIncarnation(vm)
                     || vm.startOrders.contains { $0.host == report?.host && !$0.isRunning }
             } == true
         return rule
     }
 
-    /// Whether the master has yet to release the VM from this host's former life, and then to restart it.
-    private func isOfFormerLife(_ vm: VMEntry) -> Bool {
+    /// Whether the master has yet to release the VM from this host's former incarnation, and restart it.
+    private func isOfFormerIncarnation(_ vm: VMEntry) -> Bool {
         guard let liveset = view.liveset, liveset.poolState == .active, vm.desired.isOn else { return false }
         return vm.startOrders.contains { $0.host == liveset.own && $0.number != liveset.ownNumber }
     }
@@ -265,6 +294,9 @@ final class MirrorController: LoopPart {
         if action == .renewSecret { memories[path]?.pauses[.connect] = host.now() + .seconds(5) }
         guard case .failed(let reason) = outcome else {
             if action.endsStage, outcome == .done { hypervisor.mirrors?[path]?.finished = stage }
+            if case .tune(let tuning) = action {
+                memories[path]?.tuned = (tuning, hypervisor.mirrors?[path]?.diskToken)
+            }
             if memories[path]?.failed == action { memories[path]?.failed = nil }
             return
         }

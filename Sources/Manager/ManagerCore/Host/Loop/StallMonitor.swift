@@ -102,7 +102,7 @@ final class StallMonitor: LoopPart {
         }
         if let onset = vm.disksInUse.lazy.compactMap({ missing.stalled[$0] }).first {
             lasts(.diskLost, wall(onset.lowerBound.nanoseconds) - 1, wall(onset.upperBound.nanoseconds))
-        } else if guest.lostDisk != nil || guest.writeBan != nil {
+        } else if guest.lostDisk ?? guest.hungDisk ?? guest.writeBan != nil {
             // Date the loss back, because the driver asks Ceph seldom and waits long for its answer.
             lasts(.diskLost, lastSeen - 40, now)
         } else if guest.pause == .diskError
@@ -121,6 +121,6 @@ final class StallMonitor: LoopPart {
 
 extension Guest {
     fileprivate var seemsToWork: Bool {
-        state == .running && pause == nil && lostDisk == nil && writeBan == nil
+        state == .running && pause == nil && lostDisk ?? hungDisk ?? writeBan == nil
     }
 }

@@ -65,7 +65,7 @@ final class StartGuard: LoopPart {
         case admit
         /// The hook learns the text at once, and takes it as the answer if no other one comes.
         case wait(String)
-        /// Like `wait`, but for `StartHook.mirrorLimit`.
+        /// Like `wait`, but for `StartHook.mirrorDecisionLimit`.
         case awaitMirror(String)
         case refuse(String)
     }
@@ -83,12 +83,12 @@ final class StartGuard: LoopPart {
         var start = start
         let age = now - start.request.askedAt
         var refusal: String? = "the hook has given up"
-        let hasGivenUp = age >= (start.awaitsMirrors ? StartHook.mirrorLimit + .seconds(1) : StartHook.limit)
+        let hasGivenUp = age >= (start.awaitsMirrors ? StartHook.mirrorLimit : StartHook.limit)
         if !hasGivenUp {
             switch verdict(on: &start) {
             case nil: return start
             case .awaitMirror(let text)
-            where age <= (start.awaitsMirrors ? StartHook.mirrorLimit : StartHook.decisionLimit):
+            where age <= (start.awaitsMirrors ? StartHook.mirrorDecisionLimit : StartHook.decisionLimit):
                 (start.awaitsMirrors, view.interimRefusals[start.request.id]) = (true, text)
                 return start
             case .wait(let text) where age <= StartHook.decisionLimit:

@@ -101,9 +101,11 @@ struct GuestSupervisor {
         state.proofLimit =
             guest.lateWrites == .socket && seen.hasStatefile
             ? GuestSupervisor.socketLimit
-            : (guest.hasHungDisk ? .seconds(3) : GuestSupervisor.proofLimit)
+            : (guest.hungDisk != nil ? .seconds(3) : GuestSupervisor.proofLimit)
                 + .milliseconds(guest.memoryMiB / 4096 * 1000)
-        if guest.state != .running || guest.pause != nil || seen.lostDisk != nil || seen.isHypervisorDown {
+        if guest.state != .running || guest.pause != nil || seen.lostDisk ?? guest.hungDisk != nil
+            || seen.isHypervisorDown
+        {
             state.excusedAt = now
         }
         let agentSeconds = policy.heartbeatSeconds ?? 0
@@ -127,6 +129,8 @@ struct GuestSupervisor {
             policy.storageLossSeconds ?? seen.storageLossSeconds ?? RecordSettings.defaultStorageLossSeconds
         if let ban = guest.writeBan {
             state.kill = ("was killed because \(ban), so it could never write again", now, nil)
+        } else if let disk = guest.hungDisk, seen.hasRefuge {
+            state.kill = ("was killed because this host's disk below \(disk) hangs", now, nil)
         } else if let disk = seen.lostDisk, let since = state.strandedSince, limit > 0,
             now - since >= .milliseconds(limit * 1000)
         {
@@ -228,6 +232,7 @@ extension GuestSupervisor.Observation {
     fileprivate var error: String? {
         if let risk = guest.lateWrites { return "\(GuestSupervisor.unsentWrites): \(risk)" }
         if let ban = guest.writeBan { return "cannot write until it is restarted, because \(ban)" }
+        if let disk = guest.hungDisk { return "waits for this host's disk below \(disk), which hangs" }
         if guest.migration == .postCopyInterrupted {
             return
                 "is in a post-copy migration that is interrupted; if both hosts live, end neither emulator, and"

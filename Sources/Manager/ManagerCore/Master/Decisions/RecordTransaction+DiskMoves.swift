@@ -98,7 +98,8 @@ extension DiskMove {
     func words(_ reports: [Int: ManagerReport]) -> String {
         switch stage {
         case .checking, .planning: "checking room and every host's access"
-        case .copying: "\(percent(reports)) % copied"
+        case .copying:
+            "\(percent(reports)) % copied" + RemainingTime.suffix(minutes: step(reports)?.minutesLeft)
         case .switching: "switching to the copy"
         case .finishing, .ended: "finishing"
         }
