@@ -67,6 +67,10 @@ class LargePair(EquippedPair):
         file.truncate(500 << 30)
         return super().make_host(number, file.name)
 
+    def join(self, command, token):
+        """A former build takes the token only as an option."""
+        return f"{super().join(command, token)} || {command} --token {token}"
+
     def slow_down(self):
         for host in self.hosts:
             host.shell(f"echo '{self.TABLE % 'delay'} 5' >/etc/table; sync; dmsetup reload disk </etc/table && dmsetup resume --noudevsync disk")

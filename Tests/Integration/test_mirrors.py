@@ -593,7 +593,7 @@ def link_moves_into_wireguard(pair, first, second):
     """It follows the manual. These hosts have no systemd, so it runs the command of wg-quick's unit."""
     section = (TREE / "docs/how-to/mirrors.md").read_text().split("## Encrypt the link")[1]
     make_key, settings, commands = re.findall(r"```\w+\n(.*?)```", section, re.S)[:3]
-    keys = [host.shell("tar -xf /dev/vdd -C /; ln -s /proc/self/fd /dev/fd; " + make_key.replace("\n", ";")).split()[-1] for host in pair.hosts]
+    keys = [host.shell("tar -xf /dev/vdd -C /; " + make_key.replace("\n", ";")).split()[-1] for host in pair.hosts]
     start, *others = commands.splitlines()
     for own, host in enumerate(pair.hosts):
         text = re.sub(r"\.([12])(?=[/:])", lambda end: f".{3 - int(end[1]) if own else end[1]}", settings)

@@ -104,6 +104,8 @@ package struct RecoveryAnswer: Codable, Equatable, Sendable {
     package var statefile = ""
     /// The host is an armed member of an active pool, and has the statefile.
     package var isWorking = false
+    /// The host is isolated, and so cannot stop its watchdog ([GATE-2]).
+    package var isIsolated = false
     /// The host has abandoned its statefile, for any command.
     package var hasAbandoned = false
     /// The incarnation number that the host holds in this boot; 0 for none.

@@ -133,6 +133,11 @@ package enum RecoveryRule {
                         ? " a move needs every host" : " or switch the host off, and name it with \(option)")
             )
         }
+        if let isolated = rows(\.isIsolated).min().map({ names([$0]) }) {
+            return ChangeRefusal(
+                "\(isolated) is isolated, and keeps its watchdog; reset it with 'holdfast host fence \(isolated)' there"
+            )
+        }
         let obstacles = answers.sorted { $0.key < $1.key }.compactMap { row, answer in
             answer.obstacle.map { "\(names([row])): \($0)" }
         }

@@ -16,7 +16,7 @@ VMS = {"vm-db": "order=1", "vm-web": "order=2", "vm-batch": "ha-restart-priority
 
 def token_in(text):
     """The token that `pool create` or `pool tokens new` has printed; None if there is none."""
-    found = re.search(r'(?:this token: |"token" ?: ?")(\w+)', text)
+    found = re.search(r'(?:this token: |--token |"token" ?: ?")(\w+)', text)
     return found and found[1]
 
 

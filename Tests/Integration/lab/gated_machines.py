@@ -34,6 +34,7 @@ INIT = f"""#!/bin/bash
     export PATH=/usr/sbin:/usr/bin LANG=C.UTF-8 SWIFT_BACKTRACE=enable=no
     busybox sh -c 'mount -t proc none /proc; mount -t sysfs none /sys; mount -t devtmpfs none /dev; mount -t tmpfs none /run
         mount -t cgroup2 none /sys/fs/cgroup; mkdir /sys/fs/cgroup/machine.slice /run/holdfast /run/lock; ln -s /proc/self/fd/0 /dev/stdin
+        ln -s /proc/self/fd /dev/fd
         mount -t ext4 ${{DISK}}b /var/lib/holdfast; mkdir -p /var/lib/holdfast/etc; mount --bind /var/lib/holdfast/etc /etc/holdfast
         hostname $NAME; ip link set lo up; ip link set eth0 up; ip address add $ADDRESS/24 dev eth0'
     keep() {{

@@ -157,9 +157,12 @@ class Pair:
                 command += " --yes" + " --allow-softdog" * (self.hosts[0].watchdog == "softdog")
                 command += f" --uses {count - 1}" * ("create" in command and count > 2)
             for host in self.hosts[1:] if "join" in command else [self.hosts[number - 1]]:
-                text = host.shell(f"echo {token} | " * ("join" in command) + command, check="protect" not in command, seconds=600)
+                text = host.shell(self.join(command, token) if "join" in command else command, check="protect" not in command, seconds=600)
                 print(f"{host.name}# {command}\n{text}", flush=True)
                 token = token_in(text) or token
+
+    def join(self, command, token):
+        return f"echo {token} | {command}"
 
     def ask(self, command, on=None):
         host = on or next(host for host in self.hosts if host.is_on())

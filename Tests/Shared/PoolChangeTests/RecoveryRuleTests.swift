@@ -29,6 +29,9 @@ struct RecoveryRuleTests {
         #expect(refusal(off: 2).isEmpty)
         #expect(refusal().contains("lab3 does not answer"))
         #expect(refusal(off: 1, 2).contains("lab2 answers, so it is not off"))
+        answers[1]?.isIsolated = true
+        #expect(refusal(off: 2).contains("reset it with 'holdfast host fence lab2'"))
+        answers[1]?.isIsolated = false
         answers[1]?.isWorking = true
         #expect(refusal(off: 2).contains("the statefile works on lab2"))
         answers[0]?.hasAbandoned = true

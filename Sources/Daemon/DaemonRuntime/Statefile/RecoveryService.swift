@@ -94,6 +94,7 @@ final class RecoveryService: Sendable {
         let status = shared.parts?.engine.status.read()
         var answer = RecoveryAnswer(of: pool, statefile: shared.settings.statefile.path)
         answer.isWorking = status?.isMember == true && status?.isStorageLive == true
+        answer.isIsolated = status?.isolatedSince != nil
         switch RecoveryDatagram.decode(mailbox.take(), in: pool) {
         case (.some, .order(let order))? where order.count > pool.recoveryCount: take(order)
         case (let sender, .answer(let notice))?: respond(to: notice, from: sender, pool)

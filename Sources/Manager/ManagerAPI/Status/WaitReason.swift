@@ -61,7 +61,7 @@ package indirect enum WaitReason: Codable, Explained {
     /// Whether the VM waits only for its turn, behind other VMs that start.
     package var isQueued: Bool {
         switch self {
-        case .suspect, .earlierGroup: true
+        case .suspect, .earlierGroup, .awaitsReports: true
         default: false
         }
     }

@@ -97,7 +97,7 @@ extension World {
     private func pursueRecovery() {
         guard let pool, var run = pool.run.take(), run.host.isUp, run.host.boot == run.boot else { return }
         guard time < run.deadline else {
-            // An isolated host answers nobody, so the operator resets it, as the manual says.
+            // A host behind its gate answers nobody, so the operator resets it, as the manual says.
             return hosts.filter { $0.gate?.isClosed == true }.forEach { reset($0, .person) }
         }
         let unreachable = fabric.unreachable(from: run.host.index).without(run.host.index)
@@ -112,8 +112,9 @@ extension World {
         if isDone, step == .survey || step == .release,
             let refusal = RecoveryRule.refusal(answers, off: run.off, run.pool, isMove: run.isMove)
         {
-            // The operator stops the VMs that are in the way, as the refusal says.
-            for host in hosts where answers[host.index.row]?.obstacle != nil { reset(host, .person) }
+            // The operator resets the hosts that are in the way, as the refusal says.
+            let rows = answers.filter { $1.obstacle != nil || $1.isIsolated }.keys
+            for host in hosts where rows.contains(host.index.row) { reset(host, .person) }
             return pool.log.append("\(now) pool recover: \(refusal.text)")
         }
         if isDone, step == .release {
@@ -187,6 +188,7 @@ extension SimulatedChangePort {
         }
         var answer = RecoveryAnswer()
         answer.isWorking = status?.isMember == true && status?.isStorageLive == true
+        answer.isIsolated = status?.isolatedSince != nil
         (answer.configurationEpoch, answer.epoch, answer.numbers) = (
             inUse.epoch, memory.epoch, memory.numbers
         )
