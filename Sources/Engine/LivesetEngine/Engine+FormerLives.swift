@@ -99,7 +99,9 @@ extension Engine {
         // Without its own incarnation file, the host may have used numbers that no view records. Peers may
         // remember them, and a datagram of such a life may be in flight. So skip ahead by a random amount;
         // two hosts with the same name rarely pick the same one.
-        let isFirstStart = verdict == .valid && former.phase == .empty
+        // A recovery also leaves the slot empty.
+        let isFirstStart =
+            verdict == .valid && former.phase == .empty && newest == .none && start.isPersistedReadable
         guard file == nil || !isFileOwn || !isPlaceProved, !isFirstStart else { return highest.next }
         mark(.inc1Leapt)
         return IncarnationNumber(

@@ -19,6 +19,8 @@ package final class ChangeLoop {
     private var sealedTo: [JoinToken]?
     /// Whether this host's copy is on the statefile, and no expired token can open it.
     private var isPublished: Bool { sealedTo == current.openTokens(at: port.wallSeconds) }
+    /// This host has written its note, and not yet read it back; a waiting host may depend on it alone.
+    private var isNoteUnconfirmed = false
     private var answers: [UInt32: String] = [:]
     private var examined: [UInt32: PoolConfiguration] = [:]
     private var attentiveUntil = MonotonicInstant.distantPast
@@ -54,8 +56,9 @@ package final class ChangeLoop {
         let standing = ChangeStanding(status, current)
         let isBusy = offer != nil || now < attentiveUntil
         let isBehind = status.newestConfiguration != current.id
+        var isUnpublished: Bool { !isPublished || isNoteUnconfirmed }
         let rows = status.isMember ? max(current.rowsUsed, (current.joinRows.last ?? 0) + 1) : current.room
-        if isBusy || isBehind || !isPublished || !status.isMember, let notes = port.readNotes(rowCount: rows)
+        if isBusy || isBehind || isUnpublished || !status.isMember, let notes = port.readNotes(rowCount: rows)
         {
             catchUp(status, notes)
             if let standing {
@@ -74,7 +77,7 @@ package final class ChangeLoop {
         if isBusy || offer != nil { return now + .milliseconds(max(50, 8 * current.hosts.count)) }
         if !status.isMember { return now + .milliseconds(queue.isEmpty && current.work == nil ? 1000 : 250) }
         let isOpen =
-            isBehind || !isPublished || current.work != nil || current.recovery?.isOpen == true
+            isBehind || isUnpublished || current.work != nil || current.recovery?.isOpen == true
             || !status.peers[own].hasSettled
         if isOpen || !queue.isEmpty { return now + .milliseconds(250) }
         let expiry = sealedTo?.map(\.expiresAt).min()
@@ -198,7 +201,8 @@ package final class ChangeLoop {
         (note.epoch, note.offer, note.answers) = (current.epoch, offer?.configuration.id, answers)
         note.temporary = temporary.isEmpty ? nil : temporary
         for refusal in refusals.filter(\.isJoin).suffix(4) { note.refusals[refusal.ticket] = refusal.text }
-        if found?.isAuthentic != true || found?.note != note { port.write(note) }
+        isNoteUnconfirmed = found?.isAuthentic != true || found?.note != note
+        if isNoteUnconfirmed { port.write(note) }
     }
 }
 

@@ -1,3 +1,4 @@
+package import LivesetEngine
 package import PoolModel
 
 /// The last time that `pool recover` gave the pool a new statefile.
@@ -65,12 +66,13 @@ package struct StatefileMemory: Codable, Hashable, Sendable {
 
     package init() {}
 
-    /// Notes a decided view, unless it knows a later one.
-    package mutating func note(epoch: Epoch, _ view: View, rows: Int) {
-        self.epoch = max(self.epoch, epoch.rawValue)
+    /// Keeps the newest epoch and the highest numbers; a host that is still joining has seen them in slots.
+    package mutating func note(_ status: EngineStatus, rows: Int) {
+        epoch = max(epoch, status.newestEpoch.rawValue)
         numbers = (0..<max(rows, numbers.count)).map { row in
             max(
-                view.entries[HostIndex(row)].number.rawValue,
+                status.view.entries[HostIndex(row)].number.rawValue,
+                status.peers[HostIndex(row)].incarnation.number.rawValue,
                 numbers.indices.contains(row) ? numbers[row] : 0
             )
         }

@@ -111,7 +111,7 @@ final class RecoveryService: Sendable {
         }
         var next = memory
         next.recordBytes = shared.parts?.header.geometry.poolCopyBytes ?? next.recordBytes
-        if let status { next.note(epoch: status.newestEpoch, status.view, rows: pool.rowsUsed) }
+        if let status { next.note(status, rows: pool.rowsUsed) }
         let (order, probe) = state.withLock { state in
             let hangs = state.hangsSince.map { BootClock().now() - $0 > ToolTimeouts.span } == true
             return (state.order, state.probe ?? (hangs ? RecoveryService.hang : nil))

@@ -93,7 +93,7 @@ final class SimulatedChangePort: ChangePort {
     /// Runs one turn of the loop, and returns when the next is due.
     func turn() -> MonotonicInstant {
         wantsRestart = false
-        if let status = status() { memory.note(epoch: status.newestEpoch, status.view, rows: inUse.rowsUsed) }
+        if let status = status() { memory.note(status, rows: inUse.rowsUsed) }
         guard memory.pending(for: inUse) == nil else {
             pursueOrder()
             return host.now + .milliseconds(200)
