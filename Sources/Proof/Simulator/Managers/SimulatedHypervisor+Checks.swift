@@ -15,8 +15,12 @@ extension SimulatedHypervisor {
     }
     func checkSource(of uuid: String, at address: String, request: String) -> SourceVerdict { .unreachable }
     func unpause(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant) {}
-    /// Does nothing, because the migration always ends first.
-    func cancelMigration(_ uuid: String, to address: String?) {}
+    /// The model aborts only migrations by hand.
+    func cancelMigration(_ uuid: String, to address: String?) {
+        guard !isDown, let index = index(of: uuid), running[index].guest.state == .running else { return }
+        running[index].destination = nil
+    }
+
     func askGuestAgent(_ uuid: String) -> MonotonicInstant? { nil }
 
     var isTrying: Bool { false }

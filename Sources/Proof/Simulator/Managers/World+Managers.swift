@@ -103,7 +103,8 @@ final class SimulatedCopyFile: LocalCopyPort {
 extension World {
     /// How long a manager sleeps while nothing changes.
     ///
-    /// A slow host could delay it as much, and swarms run faster. A forecast assumes no slow host.
+    /// A slow host could delay it as much, and swarms run faster. The times of forecasts and of
+    /// checks assume no slow host.
     private static let idlePause = TimeSpan.seconds(5)
 
     var hasManagers: Bool { !vmNames.isEmpty }
@@ -145,7 +146,7 @@ extension World {
         if manager.loop.ownsRecordArea { manager.store.start() }
         scheduleManager(
             host,
-            at: time < managersBusyUntil || account.forecast != nil
+            at: time < managersBusyUntil || account.forecast != nil || !areChecksCurrent
                 || host.hypervisor?.hungServers.isEmpty == false
                 ? max(next, time + 1) : time + World.idlePause.nanoseconds
         )

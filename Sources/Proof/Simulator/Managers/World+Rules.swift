@@ -110,11 +110,13 @@ extension World {
         let reports = ReportBuilder(view)
         let unfit = reports.hosts(now: .distantPast, wallSeconds: 0).hosts.filter { $0.obstacle != nil }
         if var promise = requests.promise.take() {
-            // The promise is about host failures alone.
+            // The promise is about host failures alone. A VM that it left out, and that restarts, has got a
+            // standby since, so the pool has made another promise.
             let news = record.ledger.entries.filter { $0.number > promise.ledgerCount }
             let isUndisturbed =
                 record.ledger.count >= promise.ledgerCount
                 && news.allSatisfy { [.hostLost, .ordered, .running].contains($0.kind) }
+                && !news.contains { $0.kind == .ordered && promise.bound.contains($0.vm) }
             promise.ledgerCount = record.ledger.count
             for (row, number) in promise.members {
                 let objection = unfit.first { $0.name == liveset.name(row) }?.obstacle

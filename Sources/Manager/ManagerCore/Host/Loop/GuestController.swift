@@ -399,7 +399,10 @@ final class GuestController: LoopPart {
         seen.wallSeconds = host.wallSeconds
         seen.isHypervisorDown = hypervisor.isDown
         seen.job = hypervisor.inspection.jobs?[vm.uuid]
-        if guest.migration != nil, let core, let liveset = view.liveset, let record = core.orders.record {
+        // `guest.migration` shows only the last phase, which is too late to keep a guest off an old disk.
+        if guest.migration != nil || vm.outdatedDisk != nil, let core, let liveset = view.liveset,
+            let record = core.orders.record
+        {
             let evidence = Evidence(liveset: liveset, reports: core.payloads.mapValues(\.report))
             seen.hasPartner = !evidence.migrationPartners(of: vm, besides: order.host, in: record).isEmpty
         }

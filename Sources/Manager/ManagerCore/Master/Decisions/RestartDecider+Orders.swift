@@ -188,6 +188,7 @@ extension RestartDecider {
         }
         // Avoid the last host after repeated deaths: only another host shows whether the VM is at fault.
         guard vm.preconditions.search == nil, let last = vm.release?.host,
+            transaction.targetObstacle(last) == nil,
             vm.release?.cause == .hostLost && vm.isSuspect
                 || vm.release?.cause == .crashed && transaction.keepsDying(vm, on: last)
         else {
