@@ -22,6 +22,8 @@ from lab.machines import Bench
 from lab.mirrors import EquippedPair, Pair, ReportingGuest, boot
 
 DATA_MEBIBYTES = 512
+LINK_RULE = """nft 'add table bridge link; add chain bridge link between { type filter hook forward priority 0; };
+    add rule bridge link between ip protocol tcp %s'"""
 
 
 def stalls(pair, victim, *guests):
@@ -120,7 +122,8 @@ def speeds(site, gibibytes):
         return fio(first, device, "--iodepth=1 --size=16M", 12)
 
     yield "writes a second of a steady guest, alone", steady()
-    pair.cut_mirror()
+    # A former build has other ports.
+    pair.strike(LINK_RULE % "drop", "nft delete table bridge link")
     guest.wait_for_write()
     fio(first, device, "--iodepth=8 --rw=write --bs=1M --size=3G --refill_buffers")
     pair.mend()
@@ -138,8 +141,7 @@ def speeds(site, gibibytes):
     time.sleep(10)
     first.power_off()
     within(200, "the VM restarts", lambda: emulator_of(second, "large"), every=2)
-    pair.at_switch("""nft 'add table bridge link; add chain bridge link between { type filter hook forward priority 0; };
-        add rule bridge link between ip protocol tcp counter'""")
+    pair.at_switch(LINK_RULE % "counter")
     boot(first)
     wait_for("SyncSource", 120)
     begun = time.time()

@@ -754,7 +754,7 @@ def twenty_mirrors_resync(pair, first, second):
     says(first, "it waits for the resync of another mirror", "mirror list")
     says(first, "min left", "mirror list")
     within(400, "all are current", lambda: second.shell("grep -c UpToDate/UpToDate /proc/drbd", check=False) == "20", every=3)
-    ended = re.findall(r"drbd(\d+): Resync done", second.shell("dmesg"))
+    ended = re.findall(r"drbd(\d+): Resync done", second.shell("dmesg --color=never"))
     assert ended == [minors[name] for name in ("web", *sorted(orders, key=orders.get))]
     assert pair.web.longest_stall(begun) < 3
     # No heartbeat was missed for long enough to raise an alarm.
