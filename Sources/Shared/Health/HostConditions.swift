@@ -180,6 +180,8 @@ private struct HostConditions {
             if !host.isHeard { return Condition(.hostUnheard, subject) }
             if !host.isStorageLive, report.statefile.isLive { return Condition(.storageLost, subject) }
             guard report.phase == .member, !report.isHAOff else { return nil }
+            // A member that has booted is heard again before a view has removed its former incarnation.
+            if host.phase != .member, host.phase != .leaving { return absence(of: host) }
             if report.isLate(host) { return Condition(.heartbeatsLate, subject) }
             guard heard.contains(host.name), report.readsSlot(of: host) else { return nil }
             let missing = heard.filter { $0 != host.name && !host.hears.contains($0) }
@@ -201,22 +203,21 @@ private struct HostConditions {
             }
         }
         guard report.phase == .member, !report.isHAOff else { return found }
-        for host in report.hosts where host.standing != .member && !host.isOwn {
-            let state = HostState(of: host, in: report, managers, hasReported: false)
-            let code: Condition.Code =
-                switch state {
-                case .heldOut: .hostHeldOut
-                case .joining: .hostJoining
-                case .unguarded: .hostUnguarded
-                default: .hostAbsent
-                }
-            guard state != .inMaintenance else { continue }
-            found.append(
-                Condition(code, .host(host.name), code == .hostAbsent ? ["state": state.rawValue] : [:])
-            )
-        }
+        found += report.hosts.filter { $0.standing != .member && !$0.isOwn }.compactMap(absence)
         if report.hosts.count == 1, report.isUnderXAPI != true { found.append(Condition(.oneHost)) }
         return found
+    }
+
+    /// The condition of a peer that does not work as a member; nil if it is in maintenance.
+    private func absence(of host: HostReport) -> Condition? {
+        let subject = Condition.Subject.host(host.name)
+        return switch HostState(of: host, in: report, managers, hasReported: false) {
+        case .inMaintenance: nil
+        case .heldOut: Condition(.hostHeldOut, subject)
+        case .joining: Condition(.hostJoining, subject)
+        case .unguarded: Condition(.hostUnguarded, subject)
+        case let state: Condition(.hostAbsent, subject, ["state": state.rawValue])
+        }
     }
 
     private var coordinator: [Condition] {
