@@ -33,10 +33,7 @@ package struct DRBDResource: Sendable {
     ///
     /// After a crash, a resync compares all extents that were written, up to these 128 GiB.
     private static let largeLog = "--al-extents=32768"
-    /// With `c-min-rate=0`, a resync keeps its rate beside a guest; DRBD's default is then 250 KiB/s.
-    private static let diskOptions = [
-        fencing, largeLog, "--on-io-error=detach", "--c-min-rate=0",
-    ]
+    private static let diskOptions = [fencing, largeLog, "--on-io-error=detach"]
 
     package init(_ mirror: DiskMirror) {
         (self.mirror, minor) = (mirror, DRBD.minor(of: mirror.path).map(String.init) ?? "none")
@@ -211,7 +208,8 @@ package struct DRBDResource: Sendable {
         // A resync keeps the requests of a tenth of a second under way; with fewer, latency would limit it.
         let rate = tuning.resyncRate
         let rates = ["--resync-rate=\(rate)M", "--c-max-rate=\(rate)M", "--c-fill-target=\(rate * 100)K"]
-        try setup("disk-options", minor, log, with: rates)
+        // While the guest uses this disk, the resync slows down to `c-min-rate`.
+        try setup("disk-options", minor, log, "--c-min-rate=\(rate * 600)K", with: rates)
     }
 
     package func pauseResync(_ isPaused: Bool) throws {
