@@ -36,3 +36,27 @@ extension Boxed: Equatable where Value: Equatable {
 extension Boxed: Hashable where Value: Hashable {
     @inlinable package func hash(into hasher: inout Hasher) { hasher.combine(wrappedValue) }
 }
+
+// A box is coded as its value, and a nil value has no key.
+extension Boxed: Codable where Value: Codable {
+    @inlinable package init(from decoder: any Decoder) throws {
+        self.init(wrappedValue: try decoder.singleValueContainer().decode(Value.self))
+    }
+
+    @inlinable package func encode(to encoder: any Encoder) throws {
+        var container = encoder.singleValueContainer()
+        try container.encode(wrappedValue)
+    }
+}
+
+extension KeyedDecodingContainer {
+    package func decode<Value: Codable>(_: Boxed<Value?>.Type, forKey key: Key) throws -> Boxed<Value?> {
+        Boxed(wrappedValue: try decodeIfPresent(Value.self, forKey: key))
+    }
+}
+
+extension KeyedEncodingContainer {
+    package mutating func encode<Value: Codable>(_ box: Boxed<Value?>, forKey key: Key) throws {
+        try encodeIfPresent(box.wrappedValue, forKey: key)
+    }
+}

@@ -10,7 +10,13 @@ struct EmptyingTests {
         for _ in 0..<120 where lab.target("a") == nil { lab.wait(1) }
         let order = try #require(lab.pool.record.vm("a")?.startOrders.last { $0.arrival != nil })
         func result(_ outcome: StartOrderResult.Outcome, _ text: String) -> StartOrderResult {
-            StartOrderResult(orderID: order.orderID, vm: "a", outcome: outcome, ranSeconds: 0, text: text)
+            StartOrderResult(
+                orderID: order.orderID,
+                vm: "a",
+                outcome: outcome,
+                ranSeconds: 0,
+                cause: .reported(error: text)
+            )
         }
         // The destination is first, and does not know why.
         lab.pool.reports[0]?.running[0].state = .leaving

@@ -192,7 +192,7 @@ struct ManagerStateTests {
             Issue.record("no start")
             return
         }
-        orders.failed(guest.name, order.orderID, "no")
+        orders.failed(guest.name, order.orderID, .reported(error: "no"))
         let report = orders.report([], totalMiB: 1, requests: [], beat: 1)
         for (boot, isBound) in [("boot-1", true), ("boot-2", false)] {
             var next = OrderFollower(host: 1, boot: boot, previous: report)

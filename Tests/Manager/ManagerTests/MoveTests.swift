@@ -35,7 +35,7 @@ extension PoolFixture {
                 vm: vm,
                 outcome: outcome,
                 ranSeconds: 1000,
-                text: "the wire broke"
+                cause: .reported(error: "the wire broke")
             )
         )
     }
@@ -101,7 +101,7 @@ struct MoveTests {
                     vm: "db",
                     outcome: .stopped,
                     ranSeconds: 0,
-                    text: "gone"
+                    cause: .reported(error: "gone")
                 )
             ]
         }
@@ -118,7 +118,13 @@ struct MoveTests {
         pool.record.update("db") { $0.cancelMove(.cancelledByOperator) }
         let next = try #require(pool.record.vm("db")?.startOrders.last)
         pool.reports[2]?.results = [
-            StartOrderResult(orderID: next.orderID, vm: "db", outcome: .ended, ranSeconds: 0, text: "gone")
+            StartOrderResult(
+                orderID: next.orderID,
+                vm: "db",
+                outcome: .ended,
+                ranSeconds: 0,
+                cause: .reported(error: "gone")
+            )
         ]
         pool.decide(&decider)
         #expect(pool.hosts("db") == [1])

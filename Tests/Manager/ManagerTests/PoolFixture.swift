@@ -164,7 +164,7 @@ struct PoolFixture {
             vm: vm,
             outcome: outcome,
             ranSeconds: ranSeconds,
-            text: "exit status 1"
+            cause: .reported(error: "exit status 1")
         )
         reports[startOrder.host]?.results.append(result)
     }

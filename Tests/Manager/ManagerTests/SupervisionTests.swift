@@ -106,6 +106,6 @@ struct SupervisionTests {
             ]
         )
         #expect(steps(45, 46, 47) == [.attempt, .wait, .attempt])
-        #expect(watch.lock(of: seen.order.orderID)?.contains("by 00:18:25 UTC") == true)
+        #expect(watch.lock(of: seen.order.orderID)?.description.contains("by 00:18:25 UTC") == true)
     }
 }

@@ -197,7 +197,7 @@ package struct ManagerStatusReport: Codable, Sendable, Equatable {
     /// A trial is under way, whose stand-in the daemon takes for a guest.
     package var hasStandIn = false
     /// Why orders wait here, by VM.
-    package var waiting: [String: String] = [:]
+    package var waiting: [String: Reason] = [:]
     /// Memory for guests on this host, in MiB.
     package var totalMiB = 0
     /// The free memory, in MiB.

@@ -57,8 +57,8 @@ package enum MigrationObstacle: Codable, Explained {
 package indirect enum MigrationFailure: Codable, Explained {
     case cancelledByOperator, tooSlow(limitSeconds: Int), destinationShutsDown, sourceShutsDown, poolShutsDown
     case hostFailed(host: String), notPrepared(host: String), sourceLostVM, orderVoid, stopRequested
-    /// What the source or the destination has reported, usually in libvirt's words.
-    case reported(error: String)
+    /// What the source or the destination has reported.
+    case reported(cause: OrderEnd)
     /// A failure that followed the cancellation of the migration.
     case afterCancellation(failure: MigrationFailure, cancellation: MigrationFailure)
 
@@ -74,7 +74,7 @@ package indirect enum MigrationFailure: Codable, Explained {
         case .sourceLostVM: ("source-lost-vm", "its host lost it before the migration completed")
         case .orderVoid: ("order-void", "the order to prepare for it is void")
         case .stopRequested: ("stop-requested", "the VM is to be off")
-        case .reported(let error): ("reported", error)
+        case .reported(let cause): ("reported", cause.description)
         case .afterCancellation(let failure, let cancellation):
             ("after-cancellation", "\(failure) (\(cancellation))")
         }

@@ -12,7 +12,7 @@ package indirect enum VMStatus: Explained {
     case awaitsHighAvailability
     /// The host has a start order; `hasRead` says that it knows.
     case ordered(host: String, hasRead: Bool)
-    case starting(host: String), startDelayed(host: String, error: String)
+    case starting(host: String), startDelayed(host: String, cause: StartDelay)
     case running(host: String), paused(host: String, error: String?), stopping(host: String)
     /// The guest has ended, but its last writes may not have.
     case lateWrites(host: String, error: String)
@@ -50,7 +50,7 @@ package indirect enum VMStatus: Explained {
                 hasRead ? "\(host) has read its order to start it" : "\(host) was ordered to start it"
             )
         case .starting(let host): ("starting", "is being started on \(host)")
-        case .startDelayed(let host, let error): ("start-delayed", "\(host) waits: \(error)")
+        case .startDelayed(let host, let cause): ("start-delayed", "\(host) waits: \(cause)")
         case .running(let host): ("running", "runs on \(host)")
         case .paused(let host, let error): ("paused", "\(error ?? "is paused") (on \(host))")
         case .stopping(let host): ("stopping", "is being stopped on \(host)")
@@ -105,16 +105,14 @@ package enum VMRemark: Explained {
 }
 
 /// How a VM's last start order has ended; each message is a sentence.
-///
-/// A value named `report` is the host's account of the end, usually in libvirt's words.
 package enum RunEnd: Codable, Explained {
     case hostLost(host: String, cause: HostFailure.Cause)
     case left(host: String), cancelled(host: String), vanished(host: String), void(
         host: String,
         order: String
     )
-    case startFailed(host: String, report: String), stopped(host: String, report: String)
-    case crashed(host: String, report: String), shutDown(host: String, report: String, restarts: Bool)
+    case startFailed(host: String, report: OrderEnd), stopped(host: String, report: OrderEnd)
+    case crashed(host: String, report: OrderEnd), shutDown(host: String, report: OrderEnd, restarts: Bool)
     case evacuated(host: String, isShutdown: Bool)
 
     package var entry: (code: String, message: String) {

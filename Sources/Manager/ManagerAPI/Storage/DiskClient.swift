@@ -17,7 +17,7 @@ package enum DiskClient: Hashable, Sendable {
     /// How long an NFSv4 server may keep a dead host's locks.
     ///
     /// The longest measured was 104 s, on Linux nfsd with its default lease.
-    private static let lockSeconds: Int64 = 105
+    package static let lockSeconds: Int64 = 105
 
     /// The clients of the host that has reported these facts and guests.
     package static func all(_ facts: HostFacts?, _ guests: [RunningGuest]) -> [DiskClient] {
@@ -80,16 +80,6 @@ package enum DiskClient: Hashable, Sendable {
             "the RBD clients of \(host) are not blocklisted: \(reason). Each start of its VMs tries again;"
                 + " if that fails too, the guest's first write can take 30 s"
         }
-    }
-
-    /// Says how long a lock of the dead host can last; both times are seconds since 1970.
-    package static func lockOutlook(host: String, diedAt: Int64, now: Int64) -> String {
-        let end = diedAt + lockSeconds
-        let clock = [end / 3600 % 24, end / 60 % 60, end % 60].map { ($0 < 10 ? "0" : "") + "\($0)" }
-            .joined(separator: ":")
-        return now <= end
-            ? "an NFSv4 server lets go by \(clock) UTC"
-            : "the server has not let go by \(clock) UTC, and NFSv3 may keep the lock until \(host) boots"
     }
 }
 

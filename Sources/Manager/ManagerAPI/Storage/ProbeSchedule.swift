@@ -69,8 +69,9 @@ package struct ProbeSchedule<Subject: Hashable & Sendable, Finding: Sendable>: S
         guard var lane = lanes.removeValue(forKey: name) else { return [] }
         defer { lanes[name] = lane }
         guard lane.running.isEmpty, lane.next <= now else { return [] }
-        let due = lane.dueAt.filter { $1 <= now + slack }.sorted { $0.value < $1.value }
-        let batch = due.prefix(limit).map(\.key)
+        var due: [(subject: Subject, at: MonotonicInstant)] = []
+        for (subject, at) in lane.dueAt where at <= now + slack { due.append((subject, at)) }
+        let batch = due.sorted { $0.at < $1.at }.prefix(limit).map { $0.subject }
         for subject in batch { lane.dueAt[subject] = .distantFuture }
         lane.running = Set(batch)
         lane.progressAt = now

@@ -1,3 +1,4 @@
+package import DaemonAPI
 package import ManagerAPI
 package import PoolModel
 
@@ -24,10 +25,7 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
     package var outcome: Outcome
     /// How long the VM ran, in seconds; 0 for a start that failed.
     package var ranSeconds: Int64
-    package var text: String
-    package var mark: Mark?
-    /// What `Mark.doubted` is about.
-    package var hold: Hold?
+    package var cause: OrderEnd
     /// When a manager last saw the guest, in seconds since 1970; nil if it was watched until its end.
     package var unwatchedSince: Int64?
     /// When the VM's host noticed the end, in seconds since 1970.
@@ -35,23 +33,14 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
     /// When the host last knew that the VM ran, in seconds since 1970.
     package var lastSeenAt: Int64?
 
-    /// What is special about an end or a failure.
-    package enum Mark: String, Codable, Sendable {
-        /// An operator stopped the guest through the hypervisor.
-        case byHand
-        /// The host killed the VM because its guest agent was silent.
-        case heartbeat
-        /// The start was refused to protect the guest's data.
-        case doubted
+    var isByHand: Bool { if case .destroyed = cause { true } else { false } }
 
-    }
-
-    package init(orderID: StartOrderID, vm: String, outcome: Outcome, ranSeconds: Int64, text: String) {
+    package init(orderID: StartOrderID, vm: String, outcome: Outcome, ranSeconds: Int64, cause: OrderEnd) {
         self.orderID = orderID
         self.vm = vm
         self.outcome = outcome
         self.ranSeconds = ranSeconds
-        self.text = text
+        self.cause = cause
     }
 }
 
@@ -72,7 +61,7 @@ package struct ManagerReport: Codable, Hashable, Sendable {
     /// The outcome of the orders that the record still holds.
     package var results: [StartOrderResult] = []
     /// Per VM: why an order of this epoch waits here.
-    package var waiting: [String: String] = [:]
+    package var waiting: [String: StartDelay] = [:]
     /// The memory for guests on this host, in MiB; 0 while it takes none.
     package var totalMiB = 0
     /// What operators asked through this host and the master has not answered yet.
@@ -93,9 +82,9 @@ package struct ManagerReport: Codable, Hashable, Sendable {
     /// Nil unless the host's former boot has ended with a failure.
     package var formerFailure: FormerFailure?
     /// Facts about the host; nil if its manager does not report them.
-    package var facts: HostFacts?
+    @Boxed package var facts: HostFacts?
     /// Nil until the host's manager has asked the hypervisor.
-    package var hypervisor: HypervisorReport?
+    @Boxed package var hypervisor: HypervisorReport?
     /// Nil until the host's manager has looked at its checks.
     package var progress: CheckProgress?
 

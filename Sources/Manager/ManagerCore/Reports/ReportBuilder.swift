@@ -325,7 +325,7 @@ package struct ReportBuilder {
         report.record = record?.version ?? .zero
         report.seen = core.orders.seen
         report.epoch = core.orders.epoch
-        report.waiting = core.orders.waiting
+        report.waiting = core.orders.waiting.mapValues(\.reason)
         report.silent = core.silentHosts.sorted().map(name)
         report.role =
             switch core.role {

@@ -2,7 +2,7 @@ import ManagerAPI
 import PoolModel
 
 /// The pool record as the next master would make it from the hosts' reports ([OWN-1]).
-struct FollowedRecord {
+final class FollowedRecord {
     /// The record with the hosts' `HomeChange`s applied.
     ///
     /// It has the version of the record that it was made from.

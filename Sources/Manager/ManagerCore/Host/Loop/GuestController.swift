@@ -57,15 +57,14 @@ final class GuestController: LoopPart {
             log.notice("'\(end.name)' \(end.text)", metadata: ["vm": end.name, "reason": "ended"])
             guard let orderID = end.orderID.flatMap({ StartOrderID($0) }) else { continue }
             homes.noteEnd(end, of: orderID)
-            let kill = supervisor.states[orderID]?.kill
+            let kill = supervisor.states[orderID]?.kill?.cause
             core?.ended(
                 end.name,
                 orderID,
                 kill == nil ? StartOrderResult.Outcome(end.cause) : .ended,
                 ranSeconds: end.ran.nanoseconds / 1_000_000_000,
-                kill?.why ?? end.text
+                end.cause == .destroyed ? .destroyed(error: end.text) : kill ?? .reported(error: end.text)
             )
-            if let mark = end.cause == .destroyed ? .byHand : kill?.mark { core?.mark(orderID, as: mark) }
             let since = end.unwatched.map { host.wallSeconds - $0.nanoseconds / 1_000_000_000 - 1 }
             core?.date(orderID, at: host.wallSeconds, lastSeenAt: stalls.watchedAt, unwatchedSince: since)
         }
@@ -77,7 +76,8 @@ final class GuestController: LoopPart {
                 metadata: ["vm": label(failure.uuid), "reason": "move-failed"]
             )
             let arrival = digest.own.first { $0.vm.uuid == failure.uuid }?.vm.startOrders.last?.arrival
-            core?.notMigrated(failure.uuid, arrival?.cancellation?.description ?? failure.text)
+            let cancelled = arrival?.cancellation.map(OrderEnd.migrationCancelled)
+            core?.notMigrated(failure.uuid, cancelled ?? .reported(error: failure.text))
         }
         return hasCrash
     }
@@ -134,7 +134,7 @@ final class GuestController: LoopPart {
             switch action {
             case .start(let spec, let order) where starting >= limit && !begun.contains(order.orderID):
                 starts.queue(order.orderID, now: host.now())
-                wait(spec, order, "\(limit) starts are under way there, which is the limit (parallel-starts)")
+                wait(spec, order, .parallelStarts(limit: limit))
             case .start(let spec, let order):
                 start(spec, order, hasBegun: begun.contains(order.orderID))
                 starting = driver.guests().count { $0.state == .starting }
@@ -190,13 +190,12 @@ final class GuestController: LoopPart {
     private func start(_ spec: GuestSpec, _ order: StartOrder, hasBegun: Bool) {
         switch starts.step(order.orderID, hasBegun: hasBegun, now: host.now()) {
         case .attempt: break
-        case .wait: return wait(spec, order, "")
+        case .wait: return wait(spec, order, nil)
         case .giveUp(let seconds):
-            let text =
-                "it did not start within \(seconds) s: \(view.core?.orders.waiting[spec.name] ?? "no reason is known")"
-            log.error("'\(spec.name)': \(text)", metadata: ["vm": spec.name])
+            let cause = OrderEnd.timedOut(seconds: seconds, delay: view.core?.orders.waiting[spec.name])
+            log.error("'\(spec.name)': \(cause)", metadata: ["vm": spec.name])
             // Also kill a start that has begun: the order ends only when no guest is listed for it.
-            core?.failed(spec.name, order.orderID, text)
+            core?.failed(spec.name, order.orderID, cause)
             if hasBegun { attempt(spec.uuid) { () throws(HypervisorError) in try driver.kill(spec.uuid) } }
             return
         }
@@ -244,19 +243,18 @@ final class GuestController: LoopPart {
             log.notice(text, metadata: ["vm": spec.name, "epoch": "\(order.permitEpoch)"])
         } catch {
             switch error {
-            case .notPermitted(let reason), .preparing(_, let reason):
-                wait(spec, order, reason)
+            case .notPermitted(let reason): wait(spec, order, .notPermitted(error: reason))
+            case .preparing(_, let reason): wait(spec, order, .preparing(error: reason))
             case .locked where starts.metLock(order, now: host.now(), wallSeconds: host.wallSeconds):
-                wait(spec, order, "")
+                wait(spec, order, nil)
             case .held(_, let hold):
                 log.error("\(error)", metadata: ["vm": spec.name])
-                core?.failed(spec.name, order.orderID, hold.description)
-                core?.mark(order.orderID, as: .doubted, hold: hold)
+                core?.failed(spec.name, order.orderID, .held(hold: hold))
             case .stillRuns(_, let detail):
-                core?.refused(spec.name, "its previous run is still being cleaned up (\(detail))")
+                core?.refused(spec.name, .cleaningUp(error: detail))
             case .badDefinition, .failed, .unusable, .locked:
                 log.error("\(error)", metadata: ["vm": spec.name, "epoch": "\(order.permitEpoch)"])
-                core?.failed(spec.name, order.orderID, error.description)
+                core?.failed(spec.name, order.orderID, .reported(error: error.description))
             }
         }
         // Return an unused permit at once, so that a fence need not allow for a late start.
@@ -264,8 +262,8 @@ final class GuestController: LoopPart {
     }
 
     /// Reports why an order waits; a disk lock outranks any other reason.
-    private func wait(_ spec: GuestSpec, _ order: StartOrder, _ reason: String) {
-        let reason = starts.lock(of: order.orderID) ?? reason
+    private func wait(_ spec: GuestSpec, _ order: StartOrder, _ reason: StartDelay?) {
+        guard let reason = starts.lock(of: order.orderID) ?? reason else { return }
         if view.core?.orders.waiting[spec.name] != reason { log.info("'\(spec.name)' waits: \(reason)") }
         core?.refused(spec.name, reason)
     }
@@ -303,7 +301,8 @@ final class GuestController: LoopPart {
             if let (entry, order) = digest.own.first(where: { $0.vm.uuid == vm }),
                 hypervisor.drifts.contains(where: { $0.orderID == order.orderID && $0.definition != nil })
             {
-                if let doubt = entry.preconditions.holds.reason { core?.notMigrated(vm, doubt) }
+                let holds = entry.preconditions.holds
+                if !holds.isEmpty { core?.notMigrated(vm, .migrationHeld(holds: holds)) }
                 return
             }
             homes.noteLossOfHistory(of: vm)
@@ -314,7 +313,7 @@ final class GuestController: LoopPart {
             follower.keepCopy()
             log.notice("'\(label(vm))' is migrating to \(name(host))", metadata: ["vm": label(vm)])
         } catch {
-            core?.notMigrated(vm, error.description)
+            core?.notMigrated(vm, .reported(error: error.description))
         }
     }
 
@@ -368,8 +367,8 @@ final class GuestController: LoopPart {
             let (vm, order) = digest.own[index]
             cancelMove(of: vm, order, guest)
             switch supervisor.look(observe(vm, order, guest, missing), now: now) {
-            case .kill(let why):
-                log.error("'\(vm.name)' \(why)", metadata: ["vm": vm.name])
+            case .kill(let cause):
+                log.error("'\(vm.name)' \(cause)", metadata: ["vm": vm.name])
                 attempt(vm.name) { () throws(HypervisorError) in try driver.kill(vm.uuid) }
             case .abortMigration:
                 let destination = homes.destination(of: vm.uuid)
@@ -474,8 +473,8 @@ final class GuestController: LoopPart {
             // Also cancel if the destination has no order any more, which means that it has failed.
             guard arrival?.cancellation != nil || arrival?.stage ?? .withdrawn == .withdrawn else { return }
             driver.cancelMigration(vm.uuid, to: nil)
-        } else if let reason = arrival?.cancellation?.description {
-            core?.notMigrated(vm.uuid, reason)
+        } else if let cancellation = arrival?.cancellation {
+            core?.notMigrated(vm.uuid, .migrationCancelled(cancellation: cancellation))
         }
     }
 

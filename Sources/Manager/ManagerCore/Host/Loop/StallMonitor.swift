@@ -51,7 +51,7 @@ final class StallMonitor: LoopPart {
     /// Keeps each crash that no master sees as a stall, because results end with this host's boot.
     private func watchCrashes(_ results: [StartOrderResult], _ guests: [Guest], _ now: Int64) {
         guard let liveset = view.liveset, !liveset.isFencing, !hypervisor.isDown else { return }
-        for result in results where result.outcome == .ended && result.mark != .byHand {
+        for result in results where result.outcome == .ended && !result.isByHand {
             guard let (vm, order) = digest.ownIndex["\(result.orderID)"].map({ digest.own[$0] }),
                 vm.desired.isOn, order.isRunning, order.number == liveset.ownNumber,
                 !guests.contains(where: { $0.uuid == vm.uuid })
@@ -60,7 +60,7 @@ final class StallMonitor: LoopPart {
             var stall = GuestStall(
                 uuid: vm.uuid,
                 orderID: order.orderID,
-                cause: result.mark == .heartbeat ? .hung : .crashed,
+                cause: result.cause.usesRestartBudget ? .hung : .crashed,
                 began: TimeRange(lastSeen - 1, now)
             )
             stall.isAfterEnd = true

@@ -28,7 +28,7 @@ struct GuestSupervisor {
     enum Step: Equatable {
         case unpause
         case abortMigration
-        case kill(why: String)
+        case kill(OrderEnd)
     }
 
     struct State {
@@ -48,7 +48,7 @@ struct GuestSupervisor {
         var lacksAgent = false
         var unpausedAt = MonotonicInstant.distantPast
         var error: String?
-        var kill: (why: String, at: MonotonicInstant, mark: StartOrderResult.Mark?)?
+        var kill: (cause: OrderEnd, at: MonotonicInstant)?
         /// Since when the guest's restart waits only for the proof that its writes are over.
         var unprovedSince: MonotonicInstant?
         var proofLimit = GuestSupervisor.proofLimit
@@ -118,7 +118,7 @@ struct GuestSupervisor {
             && seen.job != .backup
         state.failingSince = isFailing ? state.failingSince ?? now : nil
         if let migrationStep, state.kill == nil {
-            if case .kill(let why) = migrationStep { state.kill = (why, now, nil) }
+            if case .kill(let cause) = migrationStep { state.kill = (cause, now) }
             return migrationStep
         }
         guard seen.vm.desired.isOn, seen.vm.spec.priority != .unprotected, seen.vm.startOrders.count == 1,
@@ -128,25 +128,25 @@ struct GuestSupervisor {
         let limit =
             policy.storageLossSeconds ?? seen.storageLossSeconds ?? RecordSettings.defaultStorageLossSeconds
         if let ban = guest.writeBan {
-            state.kill = ("was killed because \(ban), so it could never write again", now, nil)
+            state.kill = (.writesBanned(error: ban), now)
         } else if let disk = guest.hungDisk, seen.hasRefuge {
-            state.kill = ("was killed because this host's disk below \(disk) hangs", now, nil)
+            state.kill = (.diskHung(disk: disk), now)
         } else if let disk = seen.lostDisk, let since = state.strandedSince, limit > 0,
             now - since >= .milliseconds(limit * 1000)
         {
-            state.kill = ("was killed because only this host had lost \(disk), for \(limit) s", now, nil)
+            state.kill = (.diskLost(disk: disk, seconds: limit), now)
         } else if let (cause, standing) = ailment(seen, state, now: now) {
             if seen.vm.preconditions.holds.isEmpty,
                 seen.vm.heartbeatRestarts(before: seen.wallSeconds).count < policy.restartBudget
                     ?? VMPolicy.defaultRestartBudget
             {
-                state.kill = ("was killed because \(cause)", now, .heartbeat)
+                state.kill = (cause, now)
             } else {
                 state.error =
                     "\(standing): " + (seen.vm.preconditions.holds.reason ?? "its restart-budget is used up")
             }
         }
-        if let kill = state.kill { return .kill(why: kill.why) }
+        if let kill = state.kill { return .kill(kill.cause) }
         guard guest.state == .paused, guest.pause == .diskError || guest.pause == .asleep,
             now - state.unpausedAt >= GuestSupervisor.unpauseInterval
         else { return nil }
@@ -167,16 +167,14 @@ struct GuestSupervisor {
             guard isAlone, guest.migration == .postCopyInterrupted || hasMovedOn || isOrphaned else {
                 return nil
             }
-            return .kill(why: "was killed because it has lost a part of its memory in a post-copy migration")
+            return .kill(.postCopyBroken)
         }
         let isMigrating = seen.hasPartner && !hasMovedOn
         state.stalledSince =
             guest.state == .paused && guest.pause == nil && !isMigrating ? state.stalledSince ?? now : nil
         if now - (state.stalledSince ?? now) > GuestSupervisor.stallLimit {
             // Kill the old copy: 'virsh resume' would run its old memory against newer disks.
-            if hasMovedOn {
-                return .kill(why: "was killed here because it has migrated, and this copy is old")
-            }
+            if hasMovedOn { return .kill(.oldCopy) }
             state.error =
                 guest.migration == nil
                 ? "is paused by its hypervisor (a watchdog device, a snapshot or a dump), and left alone"
@@ -188,25 +186,23 @@ struct GuestSupervisor {
         return (isAlone || leadsBack) && !hasMovedOn ? .abortMigration : nil
     }
 
-    /// A fault that a restart may cure, in words for the kill and for a guest that is left alone.
-    private func ailment(_ seen: Observation, _ state: State, now: MonotonicInstant) -> (String, String)? {
+    /// A fault that a restart may cure, and what is said of a guest that is left alone.
+    private func ailment(_ seen: Observation, _ state: State, now: MonotonicInstant) -> (OrderEnd, String)? {
         // An NFS client that has lost its locks with its lease fails the open file for good.
         if now - (state.failingSince ?? now) > GuestSupervisor.failureLimit {
-            return (
-                "its disk works again, but not through its open file", "is paused by an I/O error that lasts"
-            )
+            return (.openFileFails, "is paused by an I/O error that lasts")
         }
         guard let limit = seen.vm.spec.policy?.heartbeatSeconds, limit > 0,
             let answeredAt = seen.guestAgentAnsweredAt,
             now - max(answeredAt, state.excusedAt) > .milliseconds(limit * 1000)
         else { return nil }
-        return ("its guest agent was silent for \(limit) s", "has a silent guest agent, and is left running")
+        return (.agentSilent(seconds: limit), "has a silent guest agent, and is left running")
     }
 
     /// The orders whose guests should have been proved gone by now.
     func overdue(now: MonotonicInstant) -> [StartOrderID] {
         states.filter { _, state in
-            let killedAt = state.kill.flatMap { $0.mark == nil ? $0.at : nil }
+            let killedAt = state.kill.flatMap { $0.cause.usesRestartBudget ? nil : $0.at }
             return (killedAt ?? state.unprovedSince).map { now - $0 > state.proofLimit } == true
         }.map(\.key)
     }

@@ -220,12 +220,12 @@ package struct ManagerState: Sendable {
     package mutating func actions(_ running: [ListedGuest]) -> [GuestAction] { orders.actions(running) }
 
     /// A start failed for good.
-    package mutating func failed(_ vm: String, _ orderID: StartOrderID, _ text: String) {
-        orders.failed(vm, orderID, text)
+    package mutating func failed(_ vm: String, _ orderID: StartOrderID, _ cause: OrderEnd) {
+        orders.failed(vm, orderID, cause)
     }
 
     /// The daemon did not permit a start now.
-    package mutating func refused(_ vm: String, _ text: String) { orders.refused(vm, text) }
+    package mutating func refused(_ vm: String, _ delay: StartDelay) { orders.refused(vm, delay) }
 
     /// A guest ended or was stopped.
     package mutating func ended(
@@ -233,12 +233,8 @@ package struct ManagerState: Sendable {
         _ orderID: StartOrderID?,
         _ outcome: StartOrderResult.Outcome,
         ranSeconds: Int64,
-        _ text: String
-    ) { orders.ended(vm, orderID, outcome, ranSeconds: ranSeconds, text) }
-
-    mutating func mark(_ orderID: StartOrderID, as mark: StartOrderResult.Mark, hold: Hold? = nil) {
-        orders.mark(orderID, as: mark, hold: hold)
-    }
+        _ cause: OrderEnd
+    ) { orders.ended(vm, orderID, outcome, ranSeconds: ranSeconds, cause) }
 
     /// A guest has ended; `since` is set if this run of the manager has not seen it from then on.
     mutating func date(
@@ -256,8 +252,8 @@ package struct ManagerState: Sendable {
     }
 
     /// A migration failed; the guest keeps running here.
-    package mutating func notMigrated(_ vm: String, _ text: String) {
-        orders.notMigrated(vm, text)
+    package mutating func notMigrated(_ vm: String, _ cause: OrderEnd) {
+        orders.notMigrated(vm, cause)
     }
 
     // MARK: Deciding and writing

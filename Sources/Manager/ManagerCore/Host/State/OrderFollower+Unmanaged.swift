@@ -31,7 +31,7 @@ extension OrderFollower {
         let names = found.isEmpty ? [] : Set(running.compactMap { record.vm(of: $0.guest)?.name })
         for vm in found where !names.contains(vm.name) {
             guard let startOrder = startOrder(on: vm) else { continue }
-            ended(vm.name, startOrder.orderID, .ended, ranSeconds: 0, "is gone, and nobody saw how it ended")
+            ended(vm.name, startOrder.orderID, .ended, ranSeconds: 0, .unseen)
         }
     }
 }

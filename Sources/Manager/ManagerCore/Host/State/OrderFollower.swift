@@ -65,7 +65,7 @@ package struct OrderFollower: Sendable {
     /// The outcome of orders that the record still holds.
     package private(set) var results: [StartOrderResult] = []
     /// Why orders wait here.
-    package private(set) var waiting: [String: String] = [:]
+    package private(set) var waiting: [String: StartDelay] = [:]
     /// The newest report of each host, which carries the confirmations of migrations.
     var reports: [Int: ManagerReport] = [:]
     @Boxed private var liveset: LivesetSnapshot?
@@ -123,11 +123,7 @@ package struct OrderFollower: Sendable {
             hasForgotten = false
             for vm in part.vms {
                 for startOrder in vm.startOrders where startOrder.host == host {
-                    failed(
-                        vm.name,
-                        startOrder.orderID,
-                        "this host's record area was damaged, so the order is not trusted"
-                    )
+                    failed(vm.name, startOrder.orderID, .areaDamaged)
                 }
             }
         }
@@ -221,26 +217,22 @@ package struct OrderFollower: Sendable {
         guard !results.contains(where: { $0.orderID == startOrder.orderID }) || mutation.finishedOrderRepeated
         else { return nil }
         guard startOrder.arrival?.stage != .withdrawn else {
-            failed(vm.name, startOrder.orderID, "its move to this host was cancelled")
+            failed(vm.name, startOrder.orderID, .arrivalCancelled)
             return nil
         }
         guard startOrder.mustStop == nil else {
-            ended(vm.name, startOrder.orderID, .stopped, ranSeconds: 0, "this host shuts down")
+            ended(vm.name, startOrder.orderID, .stopped, ranSeconds: 0, .hostShutsDown)
             return nil
         }
         // A start that has begun is in every report, so the masters of later views count it as running.
         let goesOn = begun.contains(startOrder.orderID) && liveset.poolState == .active
         guard goesOn || startOrder.orderID.epoch == epoch && record.version.epoch == epoch else { return nil }
         guard liveset.isMember else {
-            waiting[vm.name] = "this host is \(liveset.phase.rawValue)"
+            waiting[vm.name] = .notMember(phase: liveset.phase.rawValue)
             return nil
         }
         guard let definition = record.definition(of: vm) else {
-            failed(
-                vm.name,
-                startOrder.orderID,
-                "its definition in the pool record is damaged; release it, and protect it again"
-            )
+            failed(vm.name, startOrder.orderID, .definitionDamaged)
             return nil
         }
         var guest = GuestSpec(vm, startOrder, definition: definition)
@@ -252,12 +244,12 @@ package struct OrderFollower: Sendable {
     // MARK: What came of it
 
     /// A start failed for good: this order is over.
-    package mutating func failed(_ vm: String, _ orderID: StartOrderID, _ text: String) {
-        conclude(StartOrderResult(orderID: orderID, vm: vm, outcome: .failed, ranSeconds: 0, text: text))
+    package mutating func failed(_ vm: String, _ orderID: StartOrderID, _ cause: OrderEnd) {
+        conclude(StartOrderResult(orderID: orderID, vm: vm, outcome: .failed, ranSeconds: 0, cause: cause))
     }
 
     /// The daemon did not permit the start now; the order stays valid and is retried.
-    package mutating func refused(_ vm: String, _ text: String) { waiting[vm] = text }
+    package mutating func refused(_ vm: String, _ delay: StartDelay) { waiting[vm] = delay }
 
     /// A guest ended, was stopped, or has migrated.
     package mutating func ended(
@@ -265,7 +257,7 @@ package struct OrderFollower: Sendable {
         _ orderID: StartOrderID?,
         _ outcome: StartOrderResult.Outcome,
         ranSeconds: Int64,
-        _ text: String
+        _ cause: OrderEnd
     ) {
         guard let orderID else { return }
         conclude(
@@ -274,13 +266,13 @@ package struct OrderFollower: Sendable {
                 vm: vm,
                 outcome: outcome,
                 ranSeconds: ranSeconds,
-                text: text
+                cause: cause
             )
         )
     }
 
     /// A migration failed: the guest keeps running here, and the host that prepared for it need not wait.
-    package mutating func notMigrated(_ vm: String, _ text: String) {
+    package mutating func notMigrated(_ vm: String, _ cause: OrderEnd) {
         let startOrders = record?.vm(uuid: vm)?.startOrders ?? []
         guard let successor = startOrders.first(where: { $0.arrival != nil && $0.host != host }) else {
             return
@@ -291,15 +283,9 @@ package struct OrderFollower: Sendable {
                 vm: vm,
                 outcome: .notMigrated,
                 ranSeconds: 0,
-                text: text
+                cause: cause
             )
         )
-    }
-
-    mutating func mark(_ orderID: StartOrderID, as mark: StartOrderResult.Mark, hold: Hold? = nil) {
-        guard let index = results.firstIndex(where: { $0.orderID == orderID }) else { return }
-        results[index].mark = mark
-        results[index].hold = hold
     }
 
     mutating func date(

@@ -14,7 +14,7 @@ struct StartTimer {
     private struct Start {
         var since: MonotonicInstant
         var triedAt = MonotonicInstant.distantPast
-        var lock: String?
+        var lock: StartDelay?
         var hasBegun = false
     }
 
@@ -42,18 +42,17 @@ struct StartTimer {
     mutating func queue(_ orderID: StartOrderID, now: MonotonicInstant) { starts[orderID]?.since = now }
 
     /// Why the order waits for a disk lock; nil if it does not.
-    func lock(of orderID: StartOrderID) -> String? { starts[orderID]?.lock }
+    func lock(of orderID: StartOrderID) -> StartDelay? { starts[orderID]?.lock }
 
     /// Notes that a disk is locked.
     ///
     /// Returns false unless a dead host explains the lock.
     mutating func metLock(_ order: StartOrder, now: MonotonicInstant, wallSeconds: Int64) -> Bool {
         guard let owner = order.proofs.first?.host else { return false }
-        let outlook = DiskClient.lockOutlook(host: owner, diedAt: order.wallSeconds, now: wallSeconds)
-        let text =
-            "its disk is still locked for \(owner), which is fenced; \(outlook); trying every 2 s"
+        let until = order.wallSeconds + DiskClient.lockSeconds
+        let delay = StartDelay.diskLocked(owner: owner, until: until, isOverdue: wallSeconds > until)
         // The driver reports a try's failure at the next call, which starts nothing. So try again at once.
-        starts[order.orderID] = Start(since: now, lock: text)
+        starts[order.orderID] = Start(since: now, lock: delay)
         return true
     }
 

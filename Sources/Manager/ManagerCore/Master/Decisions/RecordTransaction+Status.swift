@@ -18,8 +18,8 @@ extension RecordTransaction {
                 return .lateWrites(host: host, error: guest.error ?? "")
             case .stopping: return .stopping(host: host)
             case .starting:
-                let error = input.reports[order.host]?.waiting[vm.name]
-                return error.map { .startDelayed(host: host, error: $0) } ?? .starting(host: host)
+                let delay = input.reports[order.host]?.waiting[vm.name]
+                return delay.map { .startDelayed(host: host, cause: $0) } ?? .starting(host: host)
             case .paused: return .paused(host: host, error: guest.error)
             case .running, .incoming, .leaving: return .running(host: host)
             }

@@ -189,7 +189,7 @@ extension RestartDecider {
             {
                 return
             }
-            let reported = MigrationFailure.reported(error: result.text)
+            let reported = MigrationFailure.reported(cause: result.cause)
             clear(vm, startOrder, arrival.failure == nil ? refusal ?? reported : reported, &transaction)
         case .lapsed where arrival.cancellation == nil && arrival.failure == nil:
             // Nothing has failed, so the request stands.

@@ -173,7 +173,7 @@ extension RecordTransaction {
             ? .planned
             : isShutDown
                 ? .shutDown
-                : result?.mark == .heartbeat ? .hung : .crashed
+                : result?.cause.usesRestartBudget == true ? .hung : .crashed
         let silence = cause == .hung ? Int64(vm.spec.policy?.heartbeatSeconds ?? 0) : 0
         let latest = min(result?.wallSeconds ?? .max, input.wallSeconds) - silence
         let seen = result?.unwatchedSince ?? result?.lastSeenAt ?? order.wallSeconds

@@ -109,20 +109,22 @@ extension RestartDecider {
     ) {
         let longest = transaction.record.settings.longestWaitSeconds
         let host = transaction.name(startOrder.host)
-        let stop = RunEnd.stopped(host: host, report: result.text)
+        let stop = RunEnd.stopped(host: host, report: result.cause)
         transaction.noteUnwatched(vm, since: result.unwatchedSince)
         // Honour a start that the operator asked for in the few seconds that the report of a stop takes.
         let isAskedAgain = startOrder.askedAgainAt.map { transaction.input.wallSeconds - $0 < 10 } == true
         switch result.outcome {
         case .failed:
-            if let hold = result.hold { transaction.amend(vm.name) { $0.preconditions.holds.add(hold) } }
+            if case .held(let hold) = result.cause {
+                transaction.amend(vm.name) { $0.preconditions.holds.add(hold) }
+            }
             let failures = vm.health.failures + 1
             // The certificate that allowed this start allows the next one, and is kept with it.
             let release = OrderRelease(
                 cause: .failedStart,
                 host: startOrder.host,
                 proofs: startOrder.proofs,
-                end: .startFailed(host: host, report: result.text)
+                end: .startFailed(host: host, report: result.cause)
             )
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .failed, failures: failures))
             pacing.startFailed(
@@ -146,14 +148,14 @@ extension RestartDecider {
             let release = OrderRelease(cause: .requested, host: startOrder.host, end: stop)
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .saved, failures: 0))
             let stays =
-                "it \(result.text): it stays off until a host of the pool runs it again; if it runs nowhere,"
+                "it \(result.cause): it stays off until a host of the pool runs it again; if it runs nowhere,"
                 + " 'holdfast vm start \(vm.name)' boots it from its disks"
             leaveOff(vm, stays, &transaction)
-        case .ended where result.mark == .byHand && !transaction.isShuttingDown(startOrder.host):
+        case .ended where result.isByHand && !transaction.isShuttingDown(startOrder.host):
             let release = OrderRelease(cause: .requested, host: startOrder.host, end: stop)
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))
             guard !isAskedAgain else { return }
-            leaveOff(vm, "it \(result.text): it stays off until it is started", &transaction)
+            leaveOff(vm, "it \(result.cause): it stays off until it is started", &transaction)
         case .shutDown, .ended, .migratedOut, .notMigrated: ended(vm, startOrder, result, &transaction)
         }
     }
@@ -173,14 +175,14 @@ extension RestartDecider {
             cause: .crashed,
             host: startOrder.host,
             end: isShutDown
-                ? .shutDown(host: host, report: result.text, restarts: vm.spec.onGuestShutdown != .stayOff)
-                : .crashed(host: host, report: result.text)
+                ? .shutDown(host: host, report: result.cause, restarts: vm.spec.onGuestShutdown != .stayOff)
+                : .crashed(host: host, report: result.cause)
         )
         transaction.add(.release(vm: vm.name, startOrder.orderID, release, .ended, failures: failures))
         let longest = transaction.record.settings.longestWaitSeconds
         pacing.ended(vm.name, failures: failures, longestSeconds: longest, now: transaction.input.now)
         let wallSeconds = transaction.input.wallSeconds
-        if result.mark == .heartbeat {
+        if result.cause.usesRestartBudget {
             transaction.amend(vm.name) {
                 $0.health.heartbeatRestarts = $0.heartbeatRestarts(before: wallSeconds) + [wallSeconds]
             }

@@ -107,7 +107,7 @@ struct Evidence {
         if mutation.pendingOrderLapses, report.seen < startOrder.issued { return .lapsed }
         if startOrder.orderID.epoch < liveset.epoch, !mutation.voidOrderKept { return .lapsed }
         if !vm.desired.isOn && report.seen >= vm.desired.since { return .withdrawn }
-        if let reason = report.waiting[vm.name] { return .pending(.startDelayed(host: name, error: reason)) }
+        if let reason = report.waiting[vm.name] { return .pending(.startDelayed(host: name, cause: reason)) }
         return .pending(.ordered(host: name, hasRead: report.seen >= startOrder.issued))
     }
 
@@ -146,7 +146,7 @@ struct Evidence {
             let result = report.result(of: successor.orderID), result.outcome == .notMigrated,
             !mutation.failedMigrationIgnored
         else { return nil }
-        return .reported(error: result.text)
+        return .reported(cause: result.cause)
     }
 
     /// The proof that the life named in `startOrder` is over; nil without one.
