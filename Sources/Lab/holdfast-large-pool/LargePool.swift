@@ -23,8 +23,9 @@ enum LargePool {
         case ("daemon", 3): try AdminServer(path: words[2], router: daemon()).run()
         case ("manager", 3): try AdminServer(path: words[2], router: manager()).run()
         case ("plan", 3): try plan(failures: Int(words[2]) ?? 0)
+        case ("record", 2): try printRecord()
         default:
-            print("usage: holdfast-large-pool daemon SOCKET | manager SOCKET | plan FAILURES")
+            print("usage: holdfast-large-pool daemon SOCKET | manager SOCKET | plan FAILURES | record")
             exit(64)
         }
     }
@@ -34,6 +35,22 @@ enum LargePool {
         let pool = try SavedPool(jsonBytes: Array((readLine() ?? "").utf8))
         let answer = try PoolQuestion(pool).answer(failures: failures)
         print(String(decoding: try answer.jsonBytes(isOneLine: false), as: UTF8.self))
+    }
+
+    /// Prints the record's items in the order in which an area stores them; `zstd -9` gives their size there.
+    private static func printRecord() throws {
+        struct Coding: ItemCoding {
+            func text(of value: some Encodable) throws(RecordError) -> String {
+                do { return String(decoding: try value.jsonBytes(), as: UTF8.self) } catch {
+                    throw .malformed("\(error)")
+                }
+            }
+            func value<Value: Decodable>(of text: String) throws(RecordError) -> Value {
+                throw .malformed("this program reads no record")
+            }
+        }
+        let items = try importVMs(liveset).0.changes(since: nil, Coding())
+        for (key, text) in items.sorted(by: { $0.key < $1.key }) { print(key, text) }
     }
 
     private static func daemon() -> AdminRouter {
@@ -69,13 +86,17 @@ enum LargePool {
         return router
     }
 
-    private static func manager() throws -> AdminRouter {
+    private static var liveset: LivesetSnapshot {
         var liveset = LivesetSnapshot(hosts: names, own: 0, boot: "boot")
         (liveset.ownNumber, liveset.isMember, liveset.phase) = (1, true, .member)
         (liveset.poolState, liveset.epoch) = (.active, epoch)
         liveset.members = Dictionary(uniqueKeysWithValues: names.indices.map { ($0, 1) })
         (liveset.liveset, liveset.storageLive) = (Set(names.indices), Set(names.indices))
         (liveset.master, liveset.masterNumber, liveset.isActingMaster) = (0, 1, true)
+        return liveset
+    }
+
+    private static func manager() throws -> AdminRouter {
         let (record, reports) = importVMs(liveset)
         var core = ManagerState(host: 0, boot: "boot", content: .blank, budget: RecordBudget(bytes: 16 << 20))
         core.learn(liveset)
