@@ -25,17 +25,17 @@ package struct ProcessIdentity: Hashable, Sendable {
     package static func state(of pid: Int32) -> State? {
         guard let bytes = try? SmallFile.read("/proc/\(pid)/stat") else { return nil }
         // The name in parentheses may hold anything; the fields begin after the last parenthesis.
-        let text = String(decoding: bytes, as: UTF8.self)
-        guard let close = text.lastIndex(of: ")") else { return nil }
-        let fields = text[text.index(after: close)...].split(separator: " ")
-        guard fields.count > 19, let letter = fields[0].first, let ticks = UInt64(fields[19]) else {
+        guard let close = bytes.lastIndex(of: UInt8(ascii: ")")) else { return nil }
+        let fields = bytes[(close + 1)...].split(separator: UInt8(ascii: " "), maxSplits: 20)
+        func field(_ index: Int) -> String { String(decoding: fields[index], as: UTF8.self) }
+        guard fields.count > 19, let letter = field(0).first, let ticks = UInt64(field(19)) else {
             return nil
         }
         return State(
             startTicks: ticks,
             letter: letter,
-            parent: Int32(fields[1]) ?? 0,
-            threadCount: Int(fields[17]) ?? 1
+            parent: Int32(field(1)) ?? 0,
+            threadCount: Int(field(17)) ?? 1
         )
     }
 

@@ -173,7 +173,8 @@ extension LibvirtDriver {
             lives[uuid] = live
             let isNew = live.take(run.record.phase == .running ? snapshot?.texts[uuid] : nil)
             guard run.record.phase == .running else { continue }
-            if let plan = inspector.plan(of: uuid) {
+            if isNew || !run.isDescribed || !run.record.firmware.isEmpty, let plan = inspector.plan(of: uuid)
+            {
                 // A guest that somebody has started by hand changes its firmware state too.
                 let name = run.isUnmanaged ? "\(run.record.startedAt.nanoseconds)" : run.record.orderID
                 for file in live.state?.firmwareFiles(plan, ownStore: settings.directory) ?? [] {

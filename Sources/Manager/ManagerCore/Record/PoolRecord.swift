@@ -1,4 +1,4 @@
-import DaemonAPI
+package import DaemonAPI
 package import ManagerAPI
 
 /// The pool's VMs, where each may run, and why; only the master writes it.
@@ -10,13 +10,13 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     /// The incarnation number of that master.
     package var masterNumber: UInt32
     /// How the pool restarts.
-    package var settings = RecordSettings()
+    @Boxed package var settings = RecordSettings()
     /// The VMs, by name.
     package private(set) var vms: [VMEntry] = []
     /// The definitions by content hash: the driver's own text.
     package private(set) var definitions: [String: String] = [:]
     /// What was decided and why.
-    package var ledger = Ledger()
+    @Boxed package var ledger = Ledger()
     /// The number of the next order.
     package var nextOrderID: UInt64 = 1
     /// The answers to operators' requests, newest last; a host drops its request when it sees the answer.

@@ -19,7 +19,7 @@ extension PathBackend {
 
     var passage: GatePassage {
         guard SmallFile.exists(path) else { return .unknown }
-        return switch BlockStack().writePath(of: path) {
+        return switch BlockStack().writePath(of: path, recent: DiskImages.recentMounts) {
         case .local: .passes
         case .network(let servers): GatePassage(of: path, servers: servers)
         case .unknown: .bypasses(GateObstacle(.vmDisk, path))
@@ -27,7 +27,11 @@ extension PathBackend {
     }
 
     var servers: [String] {
-        if case .network(let servers) = BlockStack().writePath(of: path) { servers } else { [] }
+        if case .network(let servers) = BlockStack().writePath(of: path, recent: DiskImages.recentMounts) {
+            servers
+        } else {
+            []
+        }
     }
 
     /// Reads the first block, ignoring errors that say nothing about the storage, such as a missing

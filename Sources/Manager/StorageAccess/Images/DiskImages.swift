@@ -87,16 +87,22 @@ package enum DiskImages {
 
     private static let lastTable = Mutex<(table: MountTable, readAt: MonotonicInstant)?>(nil)
 
+    /// The mount table, at most a second old, so that a round over many images reads it once.
+    static var recentMounts: MountTable? {
+        let now = BootClock().now()
+        return lastTable.withLock { last in
+            if now - (last?.readAt ?? .distantPast) >= .seconds(1) {
+                last = (try? MountTable()).map { ($0, now) }
+            }
+            return last?.table
+        }
+    }
+
     /// The mount that has the file with this status.
     static func mount(of path: String, _ status: FileStatus) -> Mount? {
-        let now = BootClock().now()
-        if let (table, readAt) = lastTable.withLock({ $0 }), now - readAt < .seconds(1),
-            let mount = table.mounts.last(where: { $0.device == status.filesystem })
-        {
-            return mount
-        }
+        if let mount = recentMounts?.mounts.last(where: { $0.device == status.filesystem }) { return mount }
         guard let table = try? MountTable() else { return nil }
-        lastTable.withLock { $0 = (table, now) }
+        lastTable.withLock { $0 = (table, BootClock().now()) }
         // Fall back on the path, because a subvolume of btrfs has device numbers that no mount has.
         return table.mounts.last { $0.device == status.filesystem }
             ?? table.mount(holding: Folder.resolved(path))
@@ -116,13 +122,7 @@ package enum DiskImages {
     ///
     /// It reads only the mount table, so it does not block, and follows no link.
     package static func lane(of paths: [String]) -> String {
-        let now = BootClock().now()
-        let table = lastTable.withLock { last in
-            if now - (last?.readAt ?? .distantPast) >= .seconds(1) {
-                last = (try? MountTable()).map { ($0, now) }
-            }
-            return last?.table
-        }
+        let table = recentMounts
         let mounts = paths.compactMap { table?.mount(holding: $0) }.filter { !$0.isLocal }
         return Set(mounts.map(\.folder)).sorted().joined(separator: " ")
     }

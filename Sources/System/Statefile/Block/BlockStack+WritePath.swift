@@ -1,5 +1,5 @@
 import LinuxPlatform
-import Mounts
+package import Mounts
 
 /// The way that writes to a file or device take out of the host.
 package enum WritePath: Hashable, Sendable {
@@ -12,11 +12,14 @@ package enum WritePath: Hashable, Sendable {
 
 extension BlockStack {
     /// How writes to the file or device at `path` leave this host; it blocks while that storage hangs.
-    package func writePath(of path: String) -> WritePath {
+    ///
+    /// `recent` saves reading the mount table, if it has the file's file system.
+    package func writePath(of path: String, recent: MountTable? = nil) -> WritePath {
         guard let status = try? FileStatus.of(path) else { return .unknown }
         if status.kind == .block { return writePath(below: status.device) }
         // A subvolume of btrfs has device numbers of its own.
-        let table = try? MountTable(proc: proc)
+        let isKnown = recent?.mounts.contains { $0.device == status.filesystem } == true
+        let table = isKnown ? recent : try? MountTable(proc: proc)
         let fallback = table?.mount(holding: path).flatMap { $0.isLocal ? $0 : nil }
         guard let mount = table?.mounts.last(where: { $0.device == status.filesystem }) ?? fallback else {
             return .unknown
