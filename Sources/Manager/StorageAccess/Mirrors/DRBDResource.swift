@@ -205,9 +205,10 @@ package struct DRBDResource: Sendable {
         // A change of its size empties the activity log. Otherwise the first crash after a move of disks
         // would compare the whole disk.
         let log = tuning.isFilling ? "--al-extents=1237" : Self.largeLog
-        // A resync keeps the requests of a tenth of a second under way; with fewer, latency would limit it.
+        // A resync keeps the requests of 50 ms under way. With fewer, latency limits it; the guest's
+        // writes would queue behind more.
         let rate = tuning.resyncRate
-        let rates = ["--resync-rate=\(rate)M", "--c-max-rate=\(rate)M", "--c-fill-target=\(rate * 100)K"]
+        let rates = ["--resync-rate=\(rate)M", "--c-max-rate=\(rate)M", "--c-fill-target=\(rate * 50)K"]
         // While the guest uses this disk, the resync slows down to `c-min-rate`.
         try setup("disk-options", minor, log, "--c-min-rate=\(rate * 600)K", with: rates)
     }
