@@ -1,22 +1,25 @@
 #!/usr/bin/python3 -B
 """What a mirror costs, in one pool of two real kernels.
 
-usage: Benchmarks/mirror.py [--gibibytes N [--former PROGRAMS]] PROGRAMS      (root; after scripts/prepare-cases.sh)
+usage: Benchmarks/mirror.py [--repairs | --gibibytes N [--former PROGRAMS]] PROGRAMS      (root; after scripts/prepare-cases.sh)
 
 Without options: how long a guest's writes stop when a host dies, on a mirror and on shared storage.
+--repairs: how soon a guest writes again once a fault is repaired that the pool cannot get around.
 --gibibytes: the speed of a move, of writes and of resyncs on a mirror of that size, and beside those of another build.
 It needs fio, 14 GiB in /dev/shm, and an hour for 100 GiB.
 """
 
 import argparse
 import json
+import os
 import re
 import statistics
 import subprocess
 import tempfile
 import time
+from concurrent.futures import ThreadPoolExecutor
 
-from lab.commands import run, within
+from lab.commands import happens, run, within
 from lab.counting_guest import boot_sector, emulator_of
 from lab.machines import Bench
 from lab.mirrors import EquippedPair, Pair, ReportingGuest, boot
@@ -51,10 +54,47 @@ def failovers(site):
         print(f"{name:<32}{median:5.1f} s  {median / medians[1]:.2f}  each run: {' '.join(f'{seconds:.1f}' for seconds in column)}")
 
 
+def repairs(site):
+    """Yields the name of each repair, and the seconds from there to the guest's next write."""
+    pair = Pair(site)
+
+    def seconds_after(repair):
+        before = pair.web.counters()
+        assert not happens(20, lambda: pair.web.counters() > before + 1), "the guest waits for the repair"
+        begun = time.time()
+        repair()
+        pair.web.wait_for_write(300)
+        seconds = next(at for at, _, _ in pair.web.reports() if at > begun) - begun
+        pair.heal()
+        return seconds
+
+    def power_on():
+        with ThreadPoolExecutor() as threads:
+            list(threads.map(boot, [host for host in pair.hosts if not host.is_on()]))
+
+    pair.cut_statefile(*pair.hosts)
+    pair.cut_mirror()
+    yield "the statefile is back, and the link is not", seconds_after(lambda: [pair.repairs.pop(0)() for _ in pair.hosts])
+    for host in pair.hosts:
+        host.power_off()
+    yield "both hosts are switched on", seconds_after(power_on)
+    pair.cut_mirror()
+    pair.web.wait_for_write()
+    pair.first.power_off()
+    yield "the host with the only current copy is switched on", seconds_after(power_on)
+    pair.first.shell(f"(sleep 3000 </dev/drbd{pair.minor} >/dev/null 2>&1 & echo $! >/run/reader); holdfast vm migrate web")
+    pair.second.power_off()
+    within(90, "the VM waits", lambda: "held open" in pair.first.shell("holdfast why web", check=False), every=3)
+    yield "the program that held the device has ended", seconds_after(lambda: pair.first.shell("kill $(cat /run/reader)"))
+    pair.cut_statefile(*pair.hosts)
+    pair.second.power_off()
+    pair.second.power_on()
+    yield "the statefile is back after the other host's reboot", seconds_after(lambda: (pair.mend(), power_on()))
+
+
 class LargePair(EquippedPair):
     """Each volume group is on a sparse file in memory. A loop device lies between, because it can zero blocks as an SSD does."""
 
-    modules = f"{Pair.modules} dm-delay"
     TABLE = "0 1000000000 %s /dev/loop0 8192"
     make_volume_group = f"""mke2fs -q -t ext4 -N 16 -E nodiscard,lazy_journal_init ${{DISK}}c
         && echo '{TABLE % "linear"}' >/etc/table && echo 'mount ${{DISK}}c /mnt; truncate -s 480G /mnt/disk;
@@ -154,15 +194,16 @@ def speeds(site, gibibytes):
 parser = argparse.ArgumentParser(usage=__doc__)
 parser.add_argument("programs")
 parser.add_argument("--former")
+parser.add_argument("--repairs", action="store_true")
 parser.add_argument("--gibibytes", type=int)
 arguments = parser.parse_args()
 former = {}
 for programs in filter(None, [arguments.former, arguments.programs]):
-    with Bench(programs, "mirror") as site:
-        if not arguments.gibibytes:
+    with Bench(programs, f"mirror{os.getpid() % 1000}") as site:
+        if not (arguments.gibibytes or arguments.repairs):
             failovers(site)
             continue
-        for name, value in speeds(site, arguments.gibibytes):
+        for name, value in repairs(site) if arguments.repairs else speeds(site, arguments.gibibytes):
             ratio = f"{value / former[name]:8.2f} of the former build" if name in former else ""
             print(f"= {name:<60}{value:9.1f}{ratio}", flush=True)
             former[name] = value

@@ -162,6 +162,19 @@ def secondarys_disk_hangs(pair, first, second):
     assert abs(recorded - stall) < 4, f"the history has {recorded} s of {stall:.0f} s"
 
 
+def secondarys_disk_is_slow(pair, first, second):
+    """Each request takes a second. That is no hang, so the copy stays."""
+    def connections():
+        return first.shell("dmesg | grep -c 'Peer authenticated'")
+
+    count, volume = connections(), f"/dev/{pair.volume}"
+    second.shell(f"dmsetup table {volume} | sed 's/linear/delay/; s/$/ 1000/' | dmsetup reload {volume} && dmsetup resume --noudevsync {volume}")
+    pair.repairs.append(lambda: second.shell(f"lvchange --refresh {pair.volume}"))
+    assert not happens(40, lambda: "UpToDate/UpToDate" not in pair.drbd(first), every=1) and connections() == count
+    pair.web.wait_for_write()
+    assert pair.web.stalls(time.time() - 30, over=1), "the disk has slowed the guest down"
+
+
 def link_drops_large_frames(pair, first, second):
     """Heartbeats, and DRBD's handshake and pings, are small enough to pass."""
     pair.strike("""nft 'add table bridge mtu; add chain bridge mtu between { type filter hook forward priority 0; };
@@ -625,7 +638,7 @@ def test_the_page_and_single_faults(pool):
 
 @FIRST_QUEUE
 def test_partial_failures(pool):
-    play(Pair(pool), *PARTIAL, start_by_hand_waits_for_a_slow_mirror)
+    play(Pair(pool), *PARTIAL, secondarys_disk_is_slow, start_by_hand_waits_for_a_slow_mirror)
 
 
 class LargeSectorPair(Pair):
@@ -668,9 +681,25 @@ def guest_has_an_md_array(pair, first, second):
     assert "md1" not in second.shell("cat /proc/mdstat")
 
 
+def guest_has_a_volume_group(pair, first, second):
+    """LVM's label takes the first sector, so the guest's own disk cannot have one. A stopped VM's disk stands for it."""
+    first.shell(f"""truncate -s 16M {(image := "/var/lib/libvirt/images/other.img")} && losetup /dev/loop1 {image}
+        && vgcreate guest /dev/loop1 && lvcreate -y -Zn -an -L4M -n root guest && losetup -d /dev/loop1""")
+    define(first, "other", "file", f"<source file='{image}'/>")
+    first.shell("virsh destroy other")
+    pair.add_mirror("other")
+    volume = "/dev/vg0/holdfast-" + pair.mirror(vm="other")["path"].removeprefix("/dev/drbd")
+    secondary_dies(pair, first, second)
+    pair.wait_until_protected()
+    assert second.shell(f"blkid -p -o value -s TYPE {volume}") == "LVM2_member"
+    assert "LVM" not in second.shell(f"udevadm info {volume} | grep -E 'ID_FS_TYPE|LVM_VG_NAME_COMPLETE'", check=False)
+    second.shell("vgchange -aay", check=False)
+    assert "guest-" not in second.shell("dmsetup ls")
+
+
 @SECOND_QUEUE
-def test_a_host_does_not_assemble_the_array_of_a_guest(pool):
-    play(UdevPair(pool), guest_has_an_md_array)
+def test_a_host_activates_no_array_or_volume_group_of_a_guest(pool):
+    play(UdevPair(pool), guest_has_an_md_array, guest_has_a_volume_group)
 
 
 @SECOND_QUEUE

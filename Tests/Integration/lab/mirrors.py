@@ -16,7 +16,7 @@ from lab.linux import linux_kernel, make_initrd, unpack
 from lab.machines import start_ganesha
 from lab.sites import DebianMachine
 
-MODULES = "drbd dm-mod loop sch_prio sch_netem cls_u32 hmac sha256_generic"
+MODULES = "drbd dm-mod dm-delay loop sch_prio sch_netem cls_u32 hmac sha256_generic"
 LISTENER = """import socket, time
 line = socket.socket(type=socket.SOCK_DGRAM)
 line.bind(("", %d))
