@@ -37,13 +37,16 @@ extension Template {
             world.run(for: .seconds(30))
             stage.expect(world.places(ofVM: vm) == [0], "its host is not reset", in: world)
         },
-        withMirror("mirror-hung-disk", "the VM leaves a host whose disk hangs") { stage, world, vm in
+        withMirror("mirror-hung-disk", "the VM leaves a host whose disk hangs", hasServices: true) {
+            stage,
+            world,
+            vm in
             world.strike(.hangVolumes, on: 0)
             world.run(for: .seconds(45))
             stage.expect(world.places(ofVM: vm) == [1], "it runs on the other host", in: world)
             stage.expect(world.stalledSeconds(in: 20).longest <= 15, "it writes there", in: world)
         },
-        withMirror("mirror-hung-disk-stays", "a VM that could not restart waits for its disk") {
+        withMirror("mirror-hung-disk-stays", "a VM that could not restart waits", hasServices: true) {
             stage,
             world,
             vm in
@@ -69,15 +72,20 @@ extension Template {
 
     /// A pool of two; `faults` gets the number of a mirrored VM on the first host.
     ///
-    /// Both copies must be current `recovery` seconds after the repair.
+    /// Both copies must be current `recovery` seconds after the repair. A host counts as a refuge only
+    /// with its facts, which the service loop reports.
     private static func withMirror(
         _ name: String,
         _ summary: String,
         recovery: Double = 40,
+        hasServices: Bool = false,
         _ faults: @escaping @Sendable (Stage, World, Int) -> Void
     ) -> Template {
         Template(name, summary) { stage in
-            guard let world = stage.pool(hosts: 2, .fast, { $0.hosts.guests = 2 }) else { return }
+            let world = stage.pool(hosts: 2, .fast) {
+                ($0.hosts.guests, $0.hosts.hasNFSLocks) = (2, hasServices)
+            }
+            guard let world else { return }
             world.run(for: .seconds(10))
             world.strike(.mirrorDisks, on: 0)
             world.run(for: .seconds(20))
