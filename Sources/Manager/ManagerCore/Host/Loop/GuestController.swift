@@ -363,7 +363,7 @@ final class GuestController: LoopPart {
         lasting.follow(core?.payloads ?? [:], hasStatefile: liveset.canReport(liveset.own), now: now)
         for guest in guests {
             guard let index = guest.orderID.flatMap({ digest.ownIndex[$0] }) else { continue }
-            if missing.all.isEmpty, digest.healthy[index] == guest { continue }
+            if missing.all.isEmpty, digest.healthy[index] == guest, hypervisor.drifts.isEmpty { continue }
             let (vm, order) = digest.own[index]
             cancelMove(of: vm, order, guest)
             switch supervisor.look(observe(vm, order, guest, missing), now: now) {
@@ -398,9 +398,12 @@ final class GuestController: LoopPart {
         seen.wallSeconds = host.wallSeconds
         seen.isHypervisorDown = hypervisor.isDown
         seen.job = hypervisor.inspection.jobs?[vm.uuid]
+        // Do not wait for the master's hold, because a migration can end before that is in the record.
+        let found = hypervisor.drifts.first { $0.orderID == order.orderID }?.definition
+        seen.hasOutdatedDisk = found?.diskTrail?.holds(booting: found?.needs).isEmpty == false
         // `guest.migration` shows only the last phase, which is too late to keep a guest off an old disk.
-        if guest.migration != nil || vm.outdatedDisk != nil, let core, let liveset = view.liveset,
-            let record = core.orders.record
+        if guest.migration != nil || vm.outdatedDisk != nil || seen.hasOutdatedDisk, let core,
+            let liveset = view.liveset, let record = core.orders.record
         {
             let evidence = Evidence(liveset: liveset, reports: core.payloads.mapValues(\.report))
             seen.hasPartner = !evidence.migrationPartners(of: vm, besides: order.host, in: record).isEmpty

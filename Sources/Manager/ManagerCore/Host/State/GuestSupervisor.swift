@@ -23,6 +23,8 @@ struct GuestSupervisor {
         var job: GuestJob?
         /// Another host of the pool has the other end of the guest's migration by hand.
         var hasPartner = false
+        /// libvirt names another disk than the guest writes, as after an interrupted snapshot.
+        var hasOutdatedDisk = false
     }
 
     enum Step: Equatable {
@@ -182,7 +184,7 @@ struct GuestSupervisor {
         }
         // Also abort if libvirt names an outdated disk: the destination would open that disk, and may have
         // admitted the migration before the hold.
-        let leadsBack = seen.hasPartner && seen.vm.outdatedDisk != nil
+        let leadsBack = seen.hasPartner && (seen.hasOutdatedDisk || seen.vm.outdatedDisk != nil)
         return (isAlone || leadsBack) && !hasMovedOn ? .abortMigration : nil
     }
 
