@@ -160,11 +160,6 @@ def test_no_poll(pool):
 
 def test_waking(pool):
     """With XAPI's own delays and polls of 20 s, a certificate is followed by XAPI's own work only."""
-    for host in pool.hosts:
-        pool.cli(host, "xapi", "install", "--keep-poll-interval")
-        pool.xe("toolstack-restart", on=host)
-    time.sleep(1)
-    pool.wait_for_xapi(*pool.hosts)
     pool.set_speed(1)
     pool.enable()
     time.sleep(25)

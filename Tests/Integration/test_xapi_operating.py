@@ -130,6 +130,8 @@ def test_rolling_update(pool):
         pool.wait_until_whole()
     expect({count for count, _ in pool.boots().values()} == {2}, "each host booted once more")
     pool.expect_messages("HOST_FENCED")
+    log = pool.log("lab1", "holdfastd")
+    expect("XAPI has disarmed this host" in log and "unguarded" not in log, f"a clean shutdown is no emergency: {log}")
 
 
 def test_emergency(pool):

@@ -1,12 +1,13 @@
 """Holdfast as the cluster stack below a stand-in for XAPI: XAPI itself hangs or fails."""
 
+import fcntl
 import subprocess
 import time
 
 import pytest
 
 from lab import expect, run, within
-from lab.xapi.pool import LONGER_THAN_D, XAPIPool
+from lab.xapi.pool import LONGER_THAN_D, VMS, XAPIPool
 from lab.xapi.shared import uuid_of
 
 pytestmark = [pytest.mark.xapi, pytest.mark.pool(kind=XAPIPool)]
@@ -182,3 +183,46 @@ def test_a_disabled_host_that_blocks_restarts_is_reported(pool):
     pool.cli("lab1", "status", code=3, says="xe host-enable")
     pool.xe("host.enable", "lab3")
     within(20, "the condition ends", lambda: pool.cli("lab1", "status"))
+
+
+def test_a_disabled_coordinator_is_reported_also_after_a_restart_of_the_daemon(pool):
+    """HA is enabled while the coordinator is in maintenance mode."""
+    for name, host in zip(VMS, ("lab2", "lab2", "lab3")):
+        pool.xe("vm-start", name, on=host)
+    pool.xe("host.disable", "lab1")
+    pool.enable(XapiHealthCheckInterval=2)
+    pool.expect_messages("CRITICAL_CONDITION", "waits up to 30 minutes for each disabled host: Host lab1")
+    former = pool.daemon("lab1")
+    pool.signal("KILL", former)
+    within(30, "the daemon is back", lambda: pool.daemon("lab1") not in ([], former))
+    within(30, "the new daemon reports it", lambda: pool.cli("lab1", "status", code=3, says="xe host-enable"))
+    pool.xe("host.enable", "lab1")
+    within(20, "the condition ends", lambda: pool.cli("lab1", "status"))
+
+
+def test_a_monitor_that_has_stopped_polling_is_reported(pool):
+    """The monitor is paused, while XAPI answers all calls."""
+    pool.enable(XapiHealthCheckInterval=2)
+    pool.wait_until_whole()
+    # In a quiet pool, only the monitor needs this lock.
+    with open(pool.root / "xapi.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        within(100, "status reports it", lambda: pool.cli("lab1", "status", code=3, says="xe-toolstack-restart"), every=3)
+        pool.expect_messages("CRITICAL_CONDITION", "HA monitor on the coordinator lab1 has not asked")
+    within(30, "the condition ends", lambda: pool.cli("lab1", "status"))
+
+
+def test_what_is_said_about_a_pulled_cable_is_true(pool):
+    """The message comes after 30 s, and has names. The host boots while its cable is still out."""
+    pool.enable(60)
+    pool.wait_until_whole()
+    pool.may_reset("lab3")
+    pool.fault("cut-network", "lab3")
+    seconds = within(60, "XAPI gets a message", lambda: pool.messages("PROTECTION_REDUCED"))
+    bodies = str(pool.messages("PROTECTION_REDUCED"))
+    expect(seconds > 30 and "lab3" in bodies and uuid_of("lab3") not in bodies, f"after {seconds:.0f} s: {bodies}")
+    within(60, "lab3 is reset", lambda: "lab3" in pool.resets())
+    pool.fault("cut-storage", "lab3", "--error")
+    pool.ran("lab3", "ha_start_daemon -> 8")
+    within(30, "it says that it has not joined", lambda: "has not joined again" in
+           run(*pool.entry("lab3"), "/opt/holdfast/bin/holdfast", "status", check=False).stdout)

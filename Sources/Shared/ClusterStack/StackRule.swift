@@ -17,6 +17,8 @@ package struct StackMemory: Equatable, Sendable {
     package var wasRefused = false
     /// A disarmed daemon keeps running until then, because armed hosts needed its heartbeats.
     package var staysUntil = MonotonicInstant.distantPast
+    /// Until when XAPI's starting monitor may wait for disabled hosts; `distantFuture` before the first run.
+    package var monitorWaitsUntil = MonotonicInstant.distantFuture
 
     package init() {}
 }

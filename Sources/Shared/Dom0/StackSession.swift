@@ -79,6 +79,9 @@ package enum StackSession {
             pairs["disarmed"] == "true", pairs["handing-over"] == "true"
         )
         (memory.wasRefused, memory.isRecovering) = (pairs["refused"] == "true", pairs["recovering"] == "true")
+        if let until = Int64(pairs["monitor-waits-until"] ?? "") {
+            memory.monitorWaitsUntil = MonotonicInstant(nanoseconds: until)
+        }
         return memory
     }
 
@@ -91,6 +94,7 @@ package enum StackSession {
                 ("epoch", "\(value.epoch)"), ("declines-until", "\(value.declinesUntil.nanoseconds)"),
                 ("disarmed", "\(value.isDisarmed)"), ("handing-over", "\(value.isHandingOver)"),
                 ("refused", "\(value.wasRefused)"), ("recovering", "\(value.isRecovering)"),
+                ("monitor-waits-until", "\(value.monitorWaitsUntil.nanoseconds)"),
             ])
         } catch {
             try? SmallFile.remove(memory.path)

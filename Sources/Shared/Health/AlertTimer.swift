@@ -21,7 +21,7 @@ package struct AlertTimer: Sendable {
     private var count = 0
     private let reportsErrors: Bool
 
-    /// With `reportsErrors`, every error that lasts is reported, also one that has no alert.
+    /// With `reportsErrors`, every error is reported once it has lasted for `Alert.timeout`, whatever its alert.
     package init(reportsErrors: Bool = false) { self.reportsErrors = reportsErrors }
 
     /// The conditions that were reported and have not ended, oldest first.
@@ -61,7 +61,7 @@ package struct AlertTimer: Sendable {
     }
 
     private func alert(for condition: Condition) -> Condition.Alert? {
-        condition.kind.alert ?? (reportsErrors && condition.severity == .error ? .general : nil)
+        reportsErrors && condition.severity == .error ? .general : condition.kind.alert
     }
 
     private static func reported(_ entries: some Sequence<Entry>) -> [Condition] {

@@ -10,6 +10,19 @@ import Testing
 @Suite struct StackRuleTests {
     private func online() throws -> EngineStatus { try #require(try wholePool(hosts: 2).world.status(of: 1)) }
 
+    @Test func aMonitorThatStopsPollingIsFoundAfterAMinute() throws {
+        let status = try online()
+        var polls = PollCount()
+        func isStalled(at seconds: Int, isExpected: Bool = true) -> Bool {
+            polls.isStalled(isExpected: isExpected, now: status.takenAt + .milliseconds(seconds * 1000))
+        }
+        #expect([0, 60, 61].map { isStalled(at: $0) } == [false, false, true])
+        _ = polls.answered(from: status.view, own: status.own)
+        #expect([62, 122, 123].map { isStalled(at: $0) } == [false, false, true])
+        // A host that becomes the coordinator again begins a new minute.
+        #expect(!isStalled(at: 124, isExpected: false) && !isStalled(at: 180))
+    }
+
     private func step(
         _ request: StackRequest,
         _ status: EngineStatus,

@@ -34,9 +34,6 @@ struct XAPIInstall: ParsableCommand {
             "It links the scripts, and writes \(XAPIStanding.fragment).\n\nEXAMPLE: holdfast xapi install"
     )
 
-    @Flag(help: "Keep XAPI's interval for polling the liveset, instead of setting it to 5 s.")
-    var keepPollInterval = false
-
     func run() throws {
         guard SmallFile.exists(XAPIStanding.stacks) else {
             throw CommandFailure(
@@ -58,9 +55,8 @@ struct XAPIInstall: ParsableCommand {
                 try Folder.makeLink(link, to: program)
             }
         } catch { throw CommandFailure(.notWritten, "the scripts cannot be linked: \(error); are you root?") }
-        let interval = keepPollInterval ? "" : "\nha_monitor_interval = 5"
         try TextFile.write(
-            "# 'holdfast xapi uninstall' removes this file.\ncluster-stack-default = holdfast" + interval,
+            "# 'holdfast xapi uninstall' removes this file.\ncluster-stack-default = holdfast",
             to: XAPIStanding.fragment
         )
         print("Wrote \(XAPIStanding.fragment).\n" + XAPI.nextSteps(to: "Holdfast"))

@@ -58,7 +58,7 @@ extension XAPIClient {
     }
 
     private func send(_ message: XAPIMessage, pool: XAPIValue, _ labels: [String: String]) throws {
-        var body = labels.reduce(message.text) { $0.replacing("Host \($1.key)", with: "Host \($1.value)") }
+        var body = message.text.naming(labels)
         if let seconds = message.wallSeconds {
             body = "\(TimeText.second(seconds)): \(body)"
         }
@@ -79,5 +79,20 @@ extension XAPIClient {
                 "XAPI did not store the message \(message.name.rawValue); it is kept; check the coordinator's disk"
             )
         }
+    }
+}
+
+extension String {
+    /// The text with each host's label in place of its UUID, except in quoted commands, which need the UUID.
+    func naming(_ labels: [String: String]) -> String {
+        var isQuoted = false
+        return split(separator: " ", omittingEmptySubsequences: false).map { word in
+            isQuoted = isQuoted || word.hasPrefix("'")
+            defer { isQuoted = isQuoted && !word.dropFirst().contains("'") }
+            guard !isQuoted,
+                let (uuid, label) = labels.first(where: { word.contains($0.key) && !$0.value.isEmpty })
+            else { return String(word) }
+            return String(word).replacing(uuid, with: label)
+        }.joined(separator: " ")
     }
 }

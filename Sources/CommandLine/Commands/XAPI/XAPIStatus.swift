@@ -62,6 +62,10 @@ struct XAPIStanding: Codable {
                 + " \(Dom0.daemonLog), then disable and enable HA."
         }
         guard !isArmed, wasProtected, isEnabled != true else { return nil }
+        guard isEnabled == false else {
+            return "ALARM: HA was on, but this host has not joined again, so it is not armed. If it has just"
+                + " booted, XAPI keeps trying; check the heartbeat SR and the network, and see \(Dom0.daemonLog)."
+        }
         return
             "ALARM: HA went off on this host without a clean 'xe pool-ha-disable'. Its VMs are not protected."
             + " Run 'xe pool-ha-enable'. If HA should stay off, run 'holdfast xapi status --acknowledge'."

@@ -43,7 +43,7 @@ enum PassingWarnings: CaseIterable {
     case clones
     /// XAPI on this host.
     case toolstack
-    /// Disabled hosts for which the coordinator's XAPI waits.
+    /// What keeps the monitor of the coordinator's XAPI from restarting VMs.
     case peerToolstacks
     /// A pool configuration that this host cannot follow.
     case configuration

@@ -29,9 +29,10 @@ struct EventReporter: ~Copyable {
 
     init(service: StackService) {
         self.service = service
-        // XAPI's monitor starts with the daemon, unless the daemon has only been restarted.
+        // XAPI's monitor starts with the daemon's first run; a later run continues its wait.
+        let stack = service.rule()
         toolstacks = PeerToolstacks(
-            monitorStartedAt: service.shared.settings.holdsNumber ? .distantPast : BootClock().now()
+            waitEnd: min(stack.memory.monitorWaitsUntil, stack.now + ToolstackRule.coordinatorWait)
         )
         rule = EventRule(memory: EventMemory(pairs: (try? Self.file(service.shared.settings).read()) ?? [:]))
     }
@@ -45,17 +46,21 @@ struct EventReporter: ~Copyable {
 
     mutating func run() {
         while true {
-            let stack = service.rule()
-            if stack.isOnline, let status = stack.status { report(status) }
+            let waitEnd = toolstacks.waitEnd
+            let stack = service.rule { $0.monitorWaitsUntil = waitEnd }
+            let isStalled = service.isMonitorStalled(stack)
+            if stack.isOnline, let status = stack.status { report(status, isMonitorStalled: isStalled) }
             send(now: stack.now)
             BootClock().sleep(until: stack.now + EventRule.interval)
         }
     }
 
-    private mutating func report(_ status: EngineStatus) {
+    private mutating func report(_ status: EngineStatus, isMonitorStalled: Bool) {
         let former = rule.memory
         toolstacks.step(status, uuids: service.xapi.hosts, interval: service.xapi.checkInterval)
-        let warnings = toolstacks.warnings(uuids: service.xapi.hosts)
+        let warnings =
+            toolstacks.warnings(uuids: service.xapi.hosts)
+            + (isMonitorStalled ? [Condition(.xapiMonitorStalled)] : [])
         for new in service.shared.replacePassing(warnings, of: .peerToolstacks) {
             service.log.note(.toolstack, .error, new.journalText)
         }
@@ -94,7 +99,7 @@ struct EventReporter: ~Copyable {
         return timer.update(conditions + silent, now: now).begun.map { condition in
             let host = condition.subject.name
             return XAPIMessage(
-                condition.kind.alert == nil ? .protectionReduced : .condition,
+                condition.severity == .critical ? .condition : .protectionReduced,
                 host: host.isEmpty ? nil : host,
                 condition.xapiText,
                 wallSeconds: WallClock.secondsSince1970

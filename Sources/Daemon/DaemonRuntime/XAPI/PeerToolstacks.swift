@@ -7,7 +7,8 @@ import PoolModel
 
 /// Lets the coordinator notice a member whose XAPI is dead or disabled; that host sends no message itself.
 ///
-/// The coordinator asks one member at a time through `holdfast xapi ping`. No call blocks.
+/// The coordinator asks one member at a time through `holdfast xapi ping`. While its monitor starts, it also
+/// asks itself, because the monitor waits for a disabled coordinator too. No call blocks.
 struct PeerToolstacks: ~Copyable {
     private struct Peer {
         var dueAt = MonotonicInstant.distantPast
@@ -24,13 +25,13 @@ struct PeerToolstacks: ~Copyable {
     private var xapi: ProcessIdentity?
     private var searchAt = MonotonicInstant.distantPast
     /// Until when the monitor of this host's XAPI may wait for every live host to be enabled.
-    private var waitEnd: MonotonicInstant
+    private(set) var waitEnd: MonotonicInstant
 
     /// The exit status of the command if only the member's XAPI has failed, and if the member is disabled.
     private static let silentStatus: Int32 = 3
     private static let disabledStatus: Int32 = 4
 
-    init(monitorStartedAt: MonotonicInstant) { waitEnd = monitorStartedAt + ToolstackRule.coordinatorWait }
+    init(waitEnd: MonotonicInstant) { self.waitEnd = waitEnd }
 
     /// The conditions of the peers whose XAPI fails; `uuids` has the hosts' UUIDs by row.
     func conditions(uuids: [String]) -> [Condition] {
@@ -49,10 +50,12 @@ struct PeerToolstacks: ~Copyable {
 
     mutating func step(_ status: EngineStatus, uuids: [String], interval: TimeSpan) {
         let now = status.takenAt
-        let members = status.view.members.without(status.own).filter { status.peers[$0].isHeard }
+        followXAPI(now: now)
+        let members = status.view.members.filter {
+            $0 == status.own ? waitEnd != .distantPast : status.peers[$0].isHeard
+        }
         let rows = status.view.master == status.own ? members.map(\.row) : []
         peers = Dictionary(uniqueKeysWithValues: rows.map { ($0, peers[$0] ?? Peer()) })
-        followXAPI(now: now)
         if ping != nil {
             guard let ending = ping?.ending(deadline: now) else { return }
             ping = nil

@@ -95,6 +95,14 @@ final class StackService: Sendable {
         }
     }
 
+    /// Whether this host is the coordinator, and XAPI's monitor has stopped polling the liveset.
+    func isMonitorStalled(_ rule: StackRule) -> Bool {
+        let isCoordinator = rule.isOnline && rule.status?.view.master == rule.status?.own
+        // A XAPI that fails its health check has a condition of its own.
+        let isExpected = isCoordinator && health.withLock { $0.error == nil }
+        return state.withLock { $0.polls.isStalled(isExpected: isExpected, now: rule.now) }
+    }
+
     private func serve(_ listener: UnixListener) {
         var waker = MonitorWaker(log: log)
         var waits = [StreamWait(listener)]

@@ -14,6 +14,14 @@ extension EventRecord {
                 "this host \(how), with membership number \(number)",
                 fields: context.fields(["INCARNATION": "\(number)"])
             )
+        // XAPI also disarms a host for each clean shutdown, after it has moved the VMs away.
+        case .phaseChanged(_, .unguarded) where context.isUnderXAPI:
+            return EventRecord(
+                .phaseChanged,
+                .notice,
+                "XAPI has disarmed this host, for a shutdown or to disable HA",
+                fields: context.fields()
+            )
         case .phaseChanged(let from, let to):
             return EventRecord(
                 .phaseChanged,
