@@ -183,13 +183,36 @@ struct EmptyingTests {
         #expect(lab.pool.record.ledger.outages.map { $0.ended != nil } == [true])
     }
 
-    @Test("--restart stops no VM that could not start elsewhere")
+    @Test("--restart stops no VM for which the other hosts only lack the memory")
     func nowhere() {
-        var lab = RunningPool(hosts: 2, ["a": (0, 100)])
-        lab.ask(VMSettingsChange(name: "a", settings: ["agile": "false"]))
+        var lab = RunningPool(hosts: 2, ["a": (0, 600), "b": (1, 600)])
         var request = MaintenanceRequest(host: 0, isOn: true)
         request.restarts = true
-        #expect(lab.ask(request)?.contains("to which it is bound") == true)
+        #expect(lab.ask(request)?.contains("MiB free") == true)
+    }
+
+    @Test("--restart stops a VM that cannot leave its host last, and starts it when the host is back")
+    func confined() {
+        var lab = RunningPool(hosts: 2, ["a": (0, 100), "web": (0, 100)])
+        lab.ask(VMSettingsChange(name: "a", settings: ["agile": "false"]))
+        var request = MaintenanceRequest(host: 0, isOn: true)
+        #expect(lab.ask(request)?.contains("--restart") == true)
+        request.restarts = true
+        #expect(lab.ask(request) == nil)
+        #expect(lab.target("web") == 1 && lab.pool.startOrder("a")?.mustStop == nil)
+        lab.ask(.stop(name: "web", isForced: true))
+        lab.pool.record.update("web") { $0.startOrders.removeLast() }
+        lab.pool.end("web", outcome: .stopped)
+        lab.wait(1)
+        #expect(lab.pool.startOrder("a")?.mustStop == true)
+        lab.pool.end("a", outcome: .stopped)
+        lab.wait(120)
+        #expect(lab.pool.status("a")?.reason.code == "host-rebooting")
+        #expect(lab.reports.vmConditions.map(\.code) == [.vmStoppedForWork])
+        #expect(lab.reports.list().unprotectedNames == ["a"])
+        lab.ask(MaintenanceRequest(host: 0, isOn: false))
+        lab.wait(2)
+        #expect(lab.pool.place("a") == 0)
     }
 
     @Test("a migration leaves room for the VM that is restarted")

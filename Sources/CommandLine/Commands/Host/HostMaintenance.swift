@@ -13,7 +13,8 @@ struct HostMaintenance: RequestCommand {
             failures. The refusal names each affected VM. A host in maintenance counts as one failure. \
             --dry-run makes the same checks and changes nothing.
             A migration waits for a running backup. If one fails three times, the command shows why and ends. \
-            With --restart, a VM that cannot migrate is shut down and restarted on another host.
+            With --restart, a VM that cannot migrate is shut down and restarted on another host. A VM that \
+            can run only on this host, such as one on a local disk, stays down until 'off'.
 
             off: the host joins again, and its VMs return.
 
@@ -37,7 +38,7 @@ struct HostMaintenance: RequestCommand {
     @Flag(help: "Show where each VM would go, and change nothing.")
     var dryRun = false
 
-    @Flag(help: "With 'on': shut down the VMs that cannot migrate, and restart them on other hosts.")
+    @Flag(help: "With 'on': shut down the VMs that cannot migrate; they start elsewhere, or after 'off'.")
     var restart = false
     @Flag(help: "With 'on': go on although the host serves storage that cannot do without it.")
     var ignoreStorage = false
@@ -106,6 +107,9 @@ struct HostMaintenance: RequestCommand {
 enum EvacuationText {
     static func of(_ report: EvacuationReport, _ ink: Ink) -> String {
         var lines = report.steps.map { step in
+            if step.target == report.host {
+                return "\(ink.strong(step.vm)) is shut down, and started again when \(report.host) is back"
+            }
             if let target = step.target {
                 let how = step.isRestart ? "is shut down, and restarted on" : "goes to"
                 return "\(ink.strong(step.vm)) \(how) \(target)"

@@ -93,7 +93,7 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
         package var reason: String?
         /// The VM moves at this moment.
         package var isMoving: Bool
-        /// The VM is shut down, and restarted on `target`.
+        /// The VM is shut down, and restarted on `target`; if that is `host` itself, when it is back.
         package var isRestart = false
         /// What must end before the VM migrates.
         package var waitsFor: String?

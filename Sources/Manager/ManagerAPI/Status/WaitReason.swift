@@ -96,7 +96,7 @@ package indirect enum WaitReason: Codable, Explained {
                 "waits for \(hosts.listed), where the imported VMs may still run; let each join the"
                     + " pool, or switch it off and run 'holdfast host confirm-off HOST'"
             )
-        case .hostRebooting(let host): ("host-rebooting", "waits until \(host) has booted")
+        case .hostRebooting(let host): ("host-rebooting", "waits until \(host) is back")
         case .groupMigrating(let vm):
             ("group-migrating", "waits until \(vm), with which it must run, has migrated")
         case .imageChanging(let disk):

@@ -49,12 +49,19 @@ extension ReportBuilder {
             guard liveset.members[row] != nil || liveset.poolState == .disabled else { continue }
             found += reports[row]?.facts?.conditions ?? []
             if reports[row]?.hypervisor?.isDown == true {
-                found.append(Condition(.libvirtDown, .host(name(row)), ["error": "it does not answer"]))
+                found.append(libvirtDown(on: row, "it does not answer"))
             }
         }
         guard liveset.poolState != .disabled else { return found + [Condition(.notChecked)] }
         found += silent.filter(liveset.canReport).sorted().map { Condition(.managerSilent, .host(name($0))) }
         return found + ownFaults(now: now) + room(outlook)
+    }
+
+    private func libvirtDown(on row: Int, _ error: String) -> Condition {
+        // A manager that has not reported yet has not said which daemon its host uses.
+        let daemon = reports[row]?.hypervisor?.inspection.failedDaemon?.rawValue ?? "libvirtd virtqemud"
+        let host = row == liveset.own ? view.host : name(row)
+        return Condition(.libvirtDown, .host(host), ["error": error, "daemon": daemon])
     }
 
     private func ownFaults(now: MonotonicInstant) -> [Condition] {
@@ -63,7 +70,7 @@ extension ReportBuilder {
             view.errors[part].map { Condition(.managerFailed, own, ["error": $0]) }
         }
         if let error = view.errors[.hypervisor] {
-            found.append(Condition(.libvirtDown, own, ["error": error]))
+            found.append(libvirtDown(on: liveset.own, error))
         }
         if let turnedAt = view.turnedAt, now - turnedAt > ManagerReport.silence {
             found.append(Condition(.managerSilent, own))
@@ -97,8 +104,7 @@ extension ReportBuilder {
         guard !vm.mayRunTwice else {
             return vm.condition(.vmMayRunTwice, ["reason": vm.preconditions.holds.reason ?? ""])
         }
-        let protection = vm.spec.priority == .restart ? "is protected and " : ""
-        return vm.condition(.vmMissing, ["state": "\(protection)\(vm.held(name))"])
+        return vm.condition(.vmMissing, ["state": "\(vm.held(name))"])
     }
 
     func conditions(of vm: VMEntry, _ judge: ProtectionJudge) -> [Condition] {
@@ -152,7 +158,7 @@ extension ReportBuilder {
         if case .earlierGroup = vm.wait { return vm.condition(.vmInLine, ["state": message]) }
         if vm.needsStart, vm.preconditions.holds.isEmpty, vm.release?.cause == .moved,
             let host = vm.release?.host,
-            transaction.isShuttingDown(host)
+            transaction.isShuttingDown(host) || vm.wait == .hostRebooting(host: name(host))
         {
             return vm.condition(.vmStoppedForWork, ["place": name(host), "state": message])
         }

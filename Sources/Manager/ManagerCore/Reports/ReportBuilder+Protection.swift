@@ -23,6 +23,12 @@ struct ProtectionJudge {
         return transaction.protection(of: vm, on: order.host, freeMiB: freeMiB)
     }
 
+    /// Says that a VM which should run, but does not, can start on one host only; nil for any other VM.
+    func confinement(of vm: VMEntry) -> Condition? {
+        guard vm.desired.isOn, let own = vm.boundHost, transaction.isConfined(vm, to: own) else { return nil }
+        return vm.condition(.vmAtRisk, ["place": transaction.name(own), "reason": "it can run only there"])
+    }
+
     /// Why a VM is not protected, whether or not that is a condition of its own.
     func finding(about vm: VMEntry, _ verdict: ProtectionVerdict) -> Condition? {
         guard verdict.protection != .protected, let own = vm.startOrders.first?.host else { return nil }

@@ -108,9 +108,11 @@ package struct ReportBuilder {
     ) {
         report.risk = conditions.first?.message()
         report.localDisk = conditions.first { $0.code == .vmLocalDisk }?.details["disk"]
-        guard entry.spec.priority != .unprotected, liveset.isMember, !assumesArming,
-            let verdict = judge.verdict(on: entry)
-        else { return }
+        guard entry.spec.priority != .unprotected, liveset.isMember, !assumesArming else { return }
+        guard let verdict = judge.verdict(on: entry) else {
+            report.risk = report.risk ?? judge.confinement(of: entry)?.message()
+            return
+        }
         report.protection = conditions.contains { $0.code != .vmUnverified } ? .atRisk : verdict.protection
         if entry.spec.priority == .restart, report.risk == nil {
             report.risk = judge.finding(about: entry, verdict)?.message()

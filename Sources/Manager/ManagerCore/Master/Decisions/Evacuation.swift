@@ -12,6 +12,8 @@ package struct Evacuation: Codable, Hashable, Sendable {
         /// Why the VM cannot move; nil when it can.
         package var reason: String?
         /// The VM cannot migrate, so it is shut down and restarted on `target`.
+        ///
+        /// If that is the evacuated host itself, the VM stays down until the host is back.
         package var isRestart = false
     }
     /// The host's VMs that must keep running, in migration order.
@@ -24,7 +26,9 @@ package struct Evacuation: Codable, Hashable, Sendable {
     ///
     /// A VM that is being stopped need not move.
     init(of host: Int, _ transaction: RecordTransaction, restarts: Bool) {
-        let vms = transaction.record.vms(toLeave: host).sorted(by: Evacuation.isEarlier)
+        var vms = transaction.record.vms(toLeave: host).sorted(by: Evacuation.isEarlier)
+        let staying = restarts ? vms.filter { transaction.isConfined($0, to: host) } : []
+        vms.removeAll { vm in staying.contains { $0.name == vm.name } }
         var reasons: [String: String] = [:]
         for vm in vms {
             reasons[vm.name] = transaction.migrationObstacle(of: vm)?.description
@@ -58,6 +62,10 @@ package struct Evacuation: Codable, Hashable, Sendable {
                 isRestart: stuck.contains(vm.name)
             )
         }
+        steps += staying.map { vm in
+            let hold = vm.preconditions.holds.reason
+            return Step(vm: vm.name, target: hold == nil ? host : nil, reason: hold, isRestart: true)
+        }
         // Unmanaged guests also keep the host from leaving.
         let running = transaction.evidence.report(of: host)?.running ?? []
         for guest in running where transaction.record.vm(of: guest) == nil {
@@ -84,6 +92,17 @@ extension PoolRecord {
 }
 
 extension RecordTransaction {
+    /// Whether no other host could ever start the VM, or one that must run together with it.
+    ///
+    /// Only a binding, a rule or a local disk counts. A failed check or a lack of memory can pass.
+    func isConfined(_ vm: VMEntry, to host: Int) -> Bool {
+        let others = input.liveset.rows.filter { $0 != host }
+        return fitness.rules.group(of: vm.name).compactMap { record.vm($0) }.contains { member in
+            let allowed = others.filter { fitness.restriction(of: member, on: $0) == nil }
+            return allowed.isEmpty || fitness.localDisk(of: member, unknownTo: allowed) != nil
+        }
+    }
+
     /// The job that must end before a running VM can migrate; nil if it has none.
     func job(of vm: VMEntry) -> GuestJob? {
         guard !fitness.mirrors(of: vm).contains(where: { $0.state == .resyncing }) else { return .resync }

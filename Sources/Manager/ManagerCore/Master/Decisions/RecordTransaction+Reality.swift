@@ -97,8 +97,8 @@ extension RecordTransaction {
     /// Why a VM gets no start order now, whatever host has room; nil if it may get one.
     func startObstacle(_ vm: VMEntry, among index: ClashIndex? = nil) -> WaitReason? {
         if !vm.preconditions.holds.isEmpty { return vm.held(name) }
-        if vm.spec.policy?.onHostShutdown == .wait || fitness.tie(of: vm) != nil, vm.release?.cause == .moved,
-            let host = vm.release?.host, isShuttingDown(host)
+        if vm.release?.cause == .moved, let host = vm.release?.host, record.isInMaintenance(host),
+            vm.spec.policy?.onHostShutdown == .wait && isShuttingDown(host) || isConfined(vm, to: host)
         {
             return .hostRebooting(host: name(host))
         }

@@ -55,7 +55,7 @@ extension RestartDecider {
         return now - (shutdownSince[host] ?? now) < .seconds(5)
     }
 
-    /// Stops what cannot migrate off a host, if the operator has allowed that and another host can start it.
+    /// Stops what cannot migrate off a host, if the operator has allowed that and it can be started again.
     private func restartStuckVMs(_ transaction: inout RecordTransaction, _ ordering: Ordering) {
         for entry in transaction.record.maintenance ?? []
         where entry.restarts && !entry.isOver && transaction.hasHeardAllMembers {
@@ -63,8 +63,11 @@ extension RestartDecider {
             guard vms.contains(where: { ordering.reasons[$0.name] != nil || $0.migration.failed != nil }),
                 vms.allSatisfy({ $0.startOrders.count == 1 })
             else { continue }
-            for step in Evacuation(of: entry.host, transaction, restarts: true).steps
-            where step.isRestart && step.target != nil {
+            let steps = Evacuation(of: entry.host, transaction, restarts: true).steps
+            // A VM that stays down until the host is back stops last.
+            let areOthersGone = steps.allSatisfy { $0.target == entry.host }
+            for step in steps
+            where step.isRestart && step.target != nil && (step.target != entry.host || areOthersGone) {
                 transaction.amend(step.vm) {
                     $0.startOrders[0].mustStop = true
                     $0.migration.request = nil

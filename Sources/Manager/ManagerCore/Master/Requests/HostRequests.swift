@@ -55,7 +55,8 @@ extension MaintenanceRequest: MasterRequest {
                 "\(name) cannot be emptied: \(words.joined(separator: "; ")). Stop these VMs or make room, then"
                 + " ask again"
                 + (restarts
-                    ? "" : "; --restart shuts down what cannot migrate, and restarts it elsewhere")
+                    ? ""
+                    : "; --restart shuts down what cannot migrate, and starts it elsewhere or when \(name) is back")
         }
         return nil
     }
@@ -75,10 +76,13 @@ extension MaintenanceRequest: MasterRequest {
         guard !transaction.record.isInMaintenance(host) else {
             return "\(name) is in maintenance already"
         }
-        let count = transaction.record.vms(toLeave: host).count
+        let vms = transaction.record.vms(toLeave: host)
+        let staying = restarts ? vms.filter { transaction.isConfined($0, to: host) }.map(\.name) : []
+        let count = vms.count - staying.count
         let notChecked = transaction.input.reports[host]?.facts?.storageDuty?.notChecked
         let moves = count == 1 ? "1 VM moves to another host" : "\(count) VMs move to other hosts"
         return "\(name) is in maintenance: \(moves), then it leaves the pool and may be switched off"
+            + (staying.isEmpty ? "" : "; down until it is back: \(PlainWords.list(staying))")
             + (notChecked.map { "; \($0)" } ?? "")
     }
 
@@ -136,6 +140,7 @@ extension MaintenanceRequest: MasterRequest {
             vm.migration.request == MoveRequest(host: host, isReturn: true)
                 && transaction.migrationBlocker(of: vm) == nil
                 || vm.startOrders.contains { $0.host == host && !$0.isRunning }
+                || vm.needsStart && vm.release?.cause == .moved && vm.release?.host == host
         }
         if let vm = away.first(where: transaction.hasGivenUp) {
             return RequestProgress(
