@@ -4,15 +4,14 @@ import Synchronization
 /// The results of asynchronous libvirt calls, which the manager's loop collects.
 final class Answers: Sendable {
     enum Answer: Sendable {
-        /// The result of creating a domain.
-        case made(Result<LibvirtDomain, HypervisorError>)
+        /// The result of creating a domain; after a broken connection, a failure is not certain.
+        case made(Result<LibvirtDomain, HypervisorError>, isCertain: Bool)
         /// The result of resuming the domain; nil on success.
         case released(LibvirtError?)
         /// The result of migrating the domain; nil on success.
         case migratedOut(LibvirtError?)
         case unpaused
-        /// Whether the guest agent has answered.
-        case guestAgent(Bool)
+        case guestAgent(GuestAgentAnswer)
     }
     struct Letter: Sendable {
         let uuid: String

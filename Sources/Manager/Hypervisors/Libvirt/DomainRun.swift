@@ -37,6 +37,8 @@ final class DomainRun {
     var isAwaited = false
     /// libvirt has confirmed that it created the domain for this driver.
     var isMade = false
+    /// The start has certainly failed, so a domain with this UUID is one that somebody else has started.
+    var hasCreatedNothing = false
     /// The domain was found without a start order, and has no file.
     private(set) var isUnmanaged: Bool
 
@@ -116,9 +118,7 @@ final class DomainRun {
     var watchedAt: MonotonicInstant?
     /// The first list without the domain came long after `watchedAt`.
     var hasEndedUnwatched: Bool?
-    var guestAgent: (dueAt: MonotonicInstant, answeredAt: MonotonicInstant?, isSilent: Bool) = (
-        .distantPast, nil, true
-    )
+    var guestAgent = GuestAgentState()
     /// All of the domain was sent to another host.
     var hasMigratedOut = false
     /// Why the domain's migration failed; kept until a list shows whether it is still here.

@@ -1,5 +1,7 @@
 import LinuxPlatform
 import ManagerAPI
+import PoolModel
+import StorageAccess
 
 /// Replaces and removes what libvirt stores of one domain.
 ///
@@ -97,6 +99,14 @@ struct Housekeeping {
         }
         // libvirt cannot check a child whose parent is gone, so all are checked first.
         return broken.filter { (try? connection.deleteCheckpoint($0, of: uuid)) != nil }
+    }
+
+    /// Does the same for bitmaps that have no checkpoint; `images` are the domain's written qcow2 files.
+    ///
+    /// QEMU is asked only if an image has bitmaps, because the question taints the domain.
+    func dropBrokenBitmaps(in images: [String]) throws(LibvirtError) -> [String] {
+        let hasBitmaps = BoundedCall.within(.seconds(3)) { images.contains(where: DiskImages.hasBitmaps) }
+        return hasBitmaps == false ? [] : try connection.removeInconsistentBitmaps(of: uuid)
     }
 }
 

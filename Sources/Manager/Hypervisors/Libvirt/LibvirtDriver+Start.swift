@@ -108,7 +108,7 @@ extension LibvirtDriver {
                 guard race.pass() else {
                     let reason =
                         "the start was withdrawn while it waited for libvirt or its disks; check them and"
-                        + " 'systemctl status libvirtd'"
+                        + " \(LibvirtDaemon.advice)"
                     throw .failed(name: order.name, reason: reason)
                 }
                 do throws(LibvirtError) {
@@ -122,7 +122,8 @@ extension LibvirtDriver {
                     throw error.atStart(of: order.name)
                 }
             }
-            answers.put(Answers.Letter(uuid: record.uuid, orderID: record.orderID, answer: .made(result)))
+            let answer = Answers.Answer.made(result, isCertain: connection.isAlive)
+            answers.put(Answers.Letter(uuid: record.uuid, orderID: record.orderID, answer: answer))
             monitor.refresh()
         }
     }
@@ -160,7 +161,7 @@ extension LibvirtDriver {
     /// The error for an unresponsive libvirt; after `silenceLimit` the start fails, so another host can try.
     private func silence(_ name: String, _ now: MonotonicInstant) -> HypervisorError {
         let error = monitor.error(now: now) ?? ("it was not reached yet", .zero)
-        let reason = "libvirt on this host does not answer: \(error.text); see 'systemctl status libvirtd'"
+        let reason = "libvirt on this host does not answer: \(error.text); \(LibvirtDaemon.advice)"
         return error.span > LibvirtDriver.silenceLimit
             ? .failed(name: name, reason: reason) : .notPermitted(reason)
     }
@@ -202,15 +203,17 @@ extension LibvirtDriver {
     func takeAnswers() {
         for letter in answers.takeAll() {
             guard let run = runs[letter.uuid], run.record.orderID == letter.orderID else { continue }
-            if case .guestAgent(let hasAnswered) = letter.answer {
-                agentAnswered(run, hasAnswered)
+            if case .guestAgent(let answer) = letter.answer {
+                run.guestAgent.record(answer, now: clock.now())
                 continue
             }
             run.isAwaited = false
             run.changedAt = clock.now()
             do throws(HypervisorError) {
                 switch letter.answer {
-                case .made(let result): try made(run, result)
+                case .made(let result, let isCertain):
+                    if case .failure = result { run.hasCreatedNothing = isCertain }
+                    try made(run, result)
                 case .released(let failure): try released(run, failure)
                 case .migratedOut(let failure): migratedOut(run, failure)
                 case .unpaused, .guestAgent: break

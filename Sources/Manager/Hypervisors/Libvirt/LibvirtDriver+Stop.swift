@@ -39,7 +39,7 @@ extension LibvirtDriver {
 
     /// Asks libvirt to shut down or destroy the domain.
     private func press(_ run: DomainRun, _ now: MonotonicInstant) {
-        guard run.step != .creating else { return }
+        guard run.step != .creating, !run.hasCreatedNothing else { return }
         run.pressedAt = now
         let isAsked = run.killAt != nil && !run.isCondemned
         if !isAsked { Emulator.kill(run.record.process) }
@@ -85,8 +85,8 @@ extension LibvirtDriver {
                 try? confirm(run)
             }
         }
-        // A running domain that this driver did not create is unmanaged.
-        if run.isCondemned, !run.isMade, let domain, domain.state != .paused {
+        // A domain that this driver did not create is unmanaged; it is paused while it starts up.
+        if run.isCondemned, !run.isMade, let domain, domain.state != .paused || run.hasCreatedNothing {
             return disown(run, domain, now)
         }
         let isOver = domain?.state == .crashed
@@ -161,7 +161,8 @@ extension LibvirtDriver {
         guard let how = monitor.ending(of: run.record.uuid) else {
             return now - since > LibvirtDriver.wordLimit
         }
-        return how != .destroyed || run.wasStopped || run.isUnmanaged
+        // A tool may start the domain again at once, as virt-install does after the installer's reboot.
+        return how != .destroyed && how != .shutDown || run.wasStopped || run.isUnmanaged
     }
 
     /// The end to report for a domain that is gone; nil if none is reported.

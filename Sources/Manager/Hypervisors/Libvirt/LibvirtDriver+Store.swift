@@ -161,21 +161,29 @@ extension LibvirtDriver {
         return chore.endedAt.map { !hasListed(since: $0) } ?? true
     }
 
-    /// Checks the checkpoints once in each run of a VM's emulator.
+    /// Checks the checkpoints and bitmaps once in each run of a VM's emulator.
     func checkCheckpoints(_ snapshot: LibvirtSnapshot) {
         checkedRuns = checkedRuns.filter { snapshot.domain($0.key)?.id == $0.value }
         for domain in snapshot.domains where domain.state == .running && checkedRuns[domain.uuid] == nil {
             guard guarded?.contains(domain.uuid) == true, let stored = snapshot.stored[domain.uuid],
-                !isBusy(domain.uuid),
+                !isBusy(domain.uuid), let state = lives[domain.uuid]?.state,
                 let connection = monitor.connection
             else { continue }
             checkedRuns[domain.uuid] = domain.id
-            guard !stored.history.checkpoints.isEmpty else { continue }
+            let images = PlacedDisks(state, volumes: volumes).written.filter { $0.disk.format == "qcow2" }
+                .map(\.path)
+            guard !stored.history.checkpoints.isEmpty || !images.isEmpty else { continue }
             let (work, chores) = (
                 Housekeeping(uuid: domain.uuid, connection: connection, folders: nil), chores
             )
             sideQueue.add {
-                let names = work.dropBrokenCheckpoints(of: stored)
+                var names = work.dropBrokenCheckpoints(of: stored)
+                // Checkpoints that are intact show that the last emulator has ended in order.
+                if stored.history.checkpoints.isEmpty || !names.isEmpty {
+                    do throws(LibvirtError) { names += try work.dropBrokenBitmaps(in: images) } catch {
+                        chores.report(.warning("the bitmaps of '\(domain.name)' were not checked: \(error)"))
+                    }
+                }
                 if !names.isEmpty { chores.report(.lostCheckpoints(uuid: work.uuid, names: names)) }
             }
         }

@@ -5,8 +5,6 @@ import StorageAccess
 import Synchronization
 
 extension LibvirtDriver {
-    private static let guestAgentInterval = TimeSpan.seconds(2)
-
     package func accept(_ definition: String, named name: String)
         throws(HypervisorError) -> String
     {
@@ -150,19 +148,12 @@ extension LibvirtDriver {
                     Answers.Letter(
                         uuid: uuid,
                         orderID: orderID,
-                        answer: .guestAgent(connection.agentAnswers(uuid))
+                        answer: .guestAgent(connection.askAgent(uuid))
                     )
                 )
             }
         }
-        // Report silence only after a failed question, not while it waits behind other guests' questions.
-        return run.guestAgent.isSilent ? run.guestAgent.answeredAt : now
-    }
-
-    func agentAnswered(_ run: DomainRun, _ hasAnswered: Bool) {
-        run.guestAgent.dueAt = clock.now() + LibvirtDriver.guestAgentInterval
-        run.guestAgent.isSilent = !hasAnswered
-        if hasAnswered { run.guestAgent.answeredAt = clock.now() }
+        return run.guestAgent.lastResponsive(now: now)
     }
 
     /// Notes the definitions in `snapshot`, and tells the carrier which firmware files are in use.

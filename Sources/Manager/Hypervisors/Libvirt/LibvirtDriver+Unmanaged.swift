@@ -63,6 +63,7 @@ extension LibvirtDriver {
             throw .preparing(name: order.name, reason: "libvirt does not list a domain with its uuid")
         }
         guard run.isUnmanaged else { return }
+        failures[run.record.uuid] = nil
         files.remove(run.record.uuid)
         run.follow(order, boot: settings.boot)
         run.migrationBlocker = definition?.migrationBlocker

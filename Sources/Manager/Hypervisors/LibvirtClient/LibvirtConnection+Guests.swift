@@ -132,17 +132,26 @@ extension LibvirtConnection {
     }
 
     /// Has QEMU send a frame from each of the guest's MAC addresses, as it does after a migration.
-    ///
-    /// libvirt has no call for that, and marks the domain as tainted by `virDomainQemuMonitorCommand`.
     func announceAddresses(of uuid: String) throws(LibvirtError) {
         let command = """
             {"execute": "announce-self", "arguments": {"initial": 50, "max": 2000, "rounds": 6, "step": 400}}
             """
-        try unsafe call(uuid, "announce the addresses of") { domain in
+        try monitorCommand(command, to: uuid, "announce the addresses of")
+    }
+
+    /// Sends a QMP command for which libvirt has no call, and returns QEMU's reply.
+    ///
+    /// libvirt marks the domain as tainted. The corresponding C function is `virDomainQemuMonitorCommand`.
+    @discardableResult
+    func monitorCommand(_ command: String, to uuid: String, _ attempt: String) throws(LibvirtError) -> String
+    {
+        var reply: String?
+        try unsafe call(uuid, attempt) { domain in
             var answer: UnsafeMutablePointer<CChar>?
-            defer { _ = unsafe LibvirtConnection.take(answer) }
+            defer { reply = unsafe LibvirtConnection.take(answer) }
             return unsafe virDomainQemuMonitorCommand(domain, command, &answer, 0)
         }
+        return reply ?? ""
     }
 
     /// The corresponding C function is `virDomainAbortJob`.
@@ -169,19 +178,20 @@ extension LibvirtConnection {
         return operation != VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT.rawValue
     }
 
-    /// Whether the guest agent answers.
+    /// Asks the guest agent a question; libvirt waits up to 30 s for another caller's job to end.
     ///
     /// It is asked for the time, because a raw ping would taint the domain.
-    package func agentAnswers(_ uuid: String) -> Bool {
+    package func askAgent(_ uuid: String) -> GuestAgentAnswer {
         var seconds: Int64 = 0
         var nanoseconds: UInt32 = 0
         do throws(LibvirtError) {
             try unsafe call(uuid, "ask the agent") { unsafe virDomainGetTime($0, &seconds, &nanoseconds, 0) }
-            return true
+            return .answered
         } catch {
+            if error.kind == .busy { return .busy }
             // An agent refuses most commands while a backup has frozen its file systems. That is an answer
             // too.
-            return error.description.contains("unable to execute QEMU agent command")
+            return error.description.contains("unable to execute QEMU agent command") ? .answered : .silent
         }
     }
 

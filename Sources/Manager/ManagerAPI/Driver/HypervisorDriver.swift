@@ -207,7 +207,7 @@ package protocol HypervisorDriver: AnyObject {
     /// caller repeats the call until the migration is over. `address` is the address of the destination's
     /// hypervisor.
     func cancelMigration(_ uuid: String, to address: String?)
-    /// Asks the guest's agent, and returns when it last answered; nil for never.
+    /// Asks the guest's agent, and returns when it last answered or was busy; nil if it has never answered.
     func askGuestAgent(_ uuid: String) -> MonotonicInstant?
 
     // MARK: Moving disks

@@ -35,6 +35,16 @@ package enum DiskImages {
         qcow2Header(of: path).map { number($0[24..<32]) } ?? (try? FileStatus.of(path).byteCount)
     }
 
+    /// Whether the file is a qcow2 image that stores dirty bitmaps.
+    ///
+    /// Version 3 of the header says so in the lowest autoclear bit, which is in byte 95.
+    package static func hasBitmaps(_ path: String) -> Bool {
+        guard let header = qcow2Header(of: path), number(header[4..<8]) >= 3,
+            let byte = (try? Descriptor.open(path, .read).read(1, at: 95, path: path))?.first
+        else { return false }
+        return byte & 1 == 1
+    }
+
     /// Whether the file can be read, and is not a qcow2 image.
     package static func isSurelyNotQCOW2(_ path: String) -> Bool {
         head(of: path).map { !$0.starts(with: magic) } ?? false
