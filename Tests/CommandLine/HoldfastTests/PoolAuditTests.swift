@@ -7,6 +7,21 @@ import Testing
 
 @Suite("What the audit of a pool finds")
 struct PoolAuditTests {
+    @Test("hosts that differ are grouped by value, and a fact that is unknown is no difference")
+    func comparison() {
+        let setup = EmulatorSetup(user: 107, group: 107, changesOwners: true, securityDriver: nil)
+        let hosts = HostComparison(rows: [
+            .init(host: "a", utcOffsets: [3600, 7200], emulator: setup),
+            .init(host: "b", utcOffsets: [19_800, 19_800], emulator: setup),
+            .init(host: "c", utcOffsets: [3600, 7200]),
+        ])
+        #expect(
+            hosts.conditions.map { $0.text() } == [
+                "the hosts' time zones differ: UTC+1/UTC+2 on a and c; UTC+5:30 on b"
+            ]
+        )
+    }
+
     /// A host with two networks on ports of their own, and two portals.
     private var sound: HostAudit {
         var audit = HostAudit()

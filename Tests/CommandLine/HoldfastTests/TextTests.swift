@@ -1,5 +1,6 @@
 import ArgumentParser
 import DaemonAPI
+import LinuxPlatform
 import PoolModel
 import Testing
 
@@ -8,6 +9,15 @@ import Testing
 
 @Suite("Texts and arguments of the command line")
 struct TextTests {
+    @Test("a message for XAPI has the names of hosts, but its commands have their UUIDs")
+    func hostLabels() {
+        let text = "Host 12-ab: bring 12-ab's port back (12-ab). See 'holdfast why 12-ab'. Then check 12-ab."
+        #expect(
+            text.naming(["12-ab": "lab 3"])
+                == "Host lab 3: bring lab 3's port back (lab 3). See 'holdfast why 12-ab'. Then check lab 3."
+        )
+    }
+
     @Test(
         "an age reads as people say it",
         arguments: [

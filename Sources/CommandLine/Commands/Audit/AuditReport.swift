@@ -11,6 +11,8 @@ struct AuditReport: Codable {
     var unanswered: [String] = []
     /// Which outage a host survives: one sentence for each layout.
     var survival: [String]?
+    /// Nil with `--vms`.
+    var hosts: HostComparison?
     var findings: [ConditionReport] = []
     /// How many findings were left out, because they are acknowledged or ignored.
     var ignoredCount = 0
@@ -45,6 +47,7 @@ struct AuditReport: Codable {
                 lines += remedies.filter { !$0.isEmpty }.map { "  remedy: " + $0 } + [""]
             }
         }
+        if let hosts { lines += [hosts.text(ink), ""] }
         lines += (survival ?? []).map { "outages: " + $0 }
         let counts = Condition.Severity.allCases.map { severity in
             "\(severity.rawValue) \(findings.count { $0.severity == severity })"

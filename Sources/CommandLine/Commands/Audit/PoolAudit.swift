@@ -31,13 +31,27 @@ struct PoolAudit {
             judge(host.name, result.round, of: "statefile round", as: .slowRound)
             if hosts.count > 1 { judge(host.name, result.silence, of: "heartbeat", as: .longSilence) }
             for (peer, error) in (result.libvirt?.unreachable ?? [:]).sorted(by: { $0.key < $1.key }) {
-                add(.noMigration, host.name, ["peer": peer, "error": error])
+                let daemon = (result.libvirt ?? HostAudit.Libvirt()).daemonName
+                add(.noMigration, host.name, ["peer": peer, "error": error, "daemon": daemon])
             }
             let own = result.conditions(on: host.name)
             let hasSoftdog = own.contains { $0.code == .softdog }
             conditions += own.filter { $0.code != .softdogAllowed || !hasSoftdog }
         }
         conditions += Condition.ofAutostarts(results.compactMapValues { $0.libvirt?.autostarted }, vms: vms)
+    }
+
+    func comparison(_ check: PoolCheckReport) -> HostComparison {
+        HostComparison(
+            rows: hosts.map(\.name).map {
+                HostComparison.Row(
+                    host: $0,
+                    utcOffsets: results[$0]?.utcOffsets,
+                    emulator: check.emulators?[$0],
+                    versions: check.versions?[$0]
+                )
+            }
+        )
     }
 
     /// What each host survives; hosts with the same layout share a sentence.

@@ -15,6 +15,7 @@ struct PoolCheck: ParsableCommand {
             heartbeats and migration. For each VM it checks disks, firmware state and the definition. This \
             changes nothing and is safe while VMs run.
 
+            A table compares the hosts' time zones, QEMU users, security drivers and versions. \
             Each host compares its worst statefile round and the longest silence of a peer with the timing profile.
 
             It also lists all that 'status' shows. The exit status is 3 for a critical finding, an error or a \
@@ -60,6 +61,8 @@ struct PoolCheck: ParsableCommand {
         var found = check.conditions
         if let hosts {
             report.unanswered = hosts.unanswered
+            report.hosts = hosts.comparison(check)
+            found += report.hosts?.conditions ?? []
             let status = try connection.ask(.daemon, StatusCommand())
             report.survival = status.outageLimits.map {
                 hosts.survival($0, gated: status.hosts.filter { $0.isGated == true }.map(\.name))

@@ -1,5 +1,6 @@
 import ArgumentParser
 import FoundationEssentials
+import LinuxPlatform
 
 /// The value of `--since`.
 enum SinceOption {

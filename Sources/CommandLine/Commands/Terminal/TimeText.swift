@@ -1,4 +1,5 @@
 import FoundationEssentials
+import LinuxPlatform
 
 /// Times as people read them.
 enum TimeText {

@@ -45,6 +45,17 @@ struct HostProbe: Sendable {
         }
     }
 
+    /// Nil if libvirt has not said.
+    var emulator: EmulatorSetup? {
+        guard !securityModels.isEmpty else { return nil }
+        return EmulatorSetup(
+            user: account.user,
+            group: account.group,
+            changesOwners: changesOwners && securityModels.contains("dac"),
+            securityDriver: securityModels.first { $0 != "dac" && $0 != "none" }
+        )
+    }
+
     func outcome(of need: HostNeed) -> Outcome {
         func lacking(_ isLacking: Bool, _ obstacle: HostObstacle) -> Outcome {
             Outcome(obstacle: isLacking ? obstacle : nil)

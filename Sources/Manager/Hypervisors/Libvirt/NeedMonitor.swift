@@ -185,6 +185,7 @@ final class NeedMonitor: Sendable {
     func add(to inspection: inout Inspection) {
         prober.poll()
         shared.withLock { shared in
+            inspection.emulator = shared.probe?.emulator
             inspection.jobs = shared.jobs.isEmpty ? nil : shared.jobs
             inspection.deadUplinks = shared.deadUplinks.isEmpty ? nil : shared.deadUplinks
             inspection.localNetworks = shared.localNetworks.isEmpty ? nil : shared.localNetworks.sorted()

@@ -30,6 +30,7 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
     package var unanswered: [String] = []
     /// By host.
     package var versions: [String: HypervisorVersions]?
+    package var emulators: [String: EmulatorSetup]?
 
     package init() {}
 }

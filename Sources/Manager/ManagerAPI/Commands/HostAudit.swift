@@ -78,6 +78,14 @@ package struct HostAudit: Codable, Hashable, Sendable {
         package var startsGuestsAtBoot: String?
         /// By peer: why this host cannot migrate VMs there.
         package var unreachable: [String: String] = [:]
+        /// Nil from an older manager.
+        package var daemon: LibvirtDaemon?
+        /// Set if SELinux is enforcing without Holdfast's policy module.
+        package var lacksPolicyModule: Bool?
+        /// An SELinux boolean that this host's VMs need, and that is off.
+        package var disabledBoolean: String?
+
+        package var daemonName: String { (daemon ?? .libvirtd).rawValue }
 
         package init() {}
     }
@@ -97,6 +105,8 @@ package struct HostAudit: Codable, Hashable, Sendable {
     package var cpuModels: [String]?
     /// What the host lacks for a mirror; nil if nothing.
     package var mirrorObstacle: String?
+    /// The offsets of the host's time zone from UTC in January and in July, in seconds.
+    package var utcOffsets: [Int64] = []
 
     package init() {}
 }
@@ -127,7 +137,9 @@ extension HostAudit {
 extension HostAudit.Libvirt {
     package func conditions(on host: String) -> [Condition] {
         [
-            hookError.map { Condition(.noHook, .host(host), ["error": $0]) },
+            hookError.map { Condition(.noHook, .host(host), ["error": $0, "daemon": daemonName]) },
+            lacksPolicyModule == true ? Condition(.noSELinuxModule, .host(host)) : nil,
+            disabledBoolean.map { Condition(.selinuxBoolean, .host(host), ["boolean": $0]) },
             startsGuestsAtBoot.map { Condition(.guestsStartAtBoot, .host(host), ["file": $0]) },
         ].compactMap(\.self)
     }

@@ -126,6 +126,21 @@ package enum GuestJob: String, Codable, Sendable, CustomStringConvertible {
     }
 }
 
+/// How a host's libvirt runs emulators.
+package struct EmulatorSetup: Codable, Hashable, Sendable {
+    package var user: UInt32
+    package var group: UInt32
+    /// libvirt gives each image to that user when a guest starts or arrives: `dynamic_ownership` in qemu.conf.
+    package var changesOwners: Bool
+    /// The security driver that confines guests, such as `apparmor`; nil if there is none.
+    package var securityDriver: String?
+
+    package init(user: UInt32, group: UInt32, changesOwners: Bool, securityDriver: String?) {
+        (self.user, self.group) = (user, group)
+        (self.changesOwners, self.securityDriver) = (changesOwners, securityDriver)
+    }
+}
+
 /// What a host's driver has found out about the pool's VMs.
 package struct Inspection: Codable, Hashable, Sendable {
     /// By firmware file: the serial of the newest copy that this host reaches.
@@ -142,8 +157,14 @@ package struct Inspection: Codable, Hashable, Sendable {
     package var proofs: TrialTimes?
     /// Nil from a manager that knows no trials.
     package var versions: HypervisorVersions?
+    /// Nil until libvirt has answered.
+    package var emulator: EmulatorSetup?
     /// By UUID: whether a guest of this host that has several cores runs with the CPU flag `ht`.
     package var htFlags: [String: Bool]?
+    /// The UUIDs of this host's guests that have virtio devices with oversized queues, sorted.
+    package var oversizedVirtqueues: [String]?
+    /// The daemon to look at while libvirt does not answer; nil while it does.
+    package var failedDaemon: LibvirtDaemon?
     /// By UUID: the media without which this host would start the VM.
     package var unreadableMedia: [String: String]?
     /// By UUID: the media without which a guest of this host runs.

@@ -8,6 +8,9 @@ extension ReportBuilder {
     package func check(_ name: String?) -> PoolCheckReport {
         var report = PoolCheckReport()
         report.versions = view.hypervisorVersions
+        report.emulators = liveset.rows.reduce(into: [String: EmulatorSetup]()) { all, row in
+            all[self.name(row)] = reports[row]?.hypervisor?.inspection.emulator
+        }
         guard let record else { return report }
         var transaction = transaction(record)
         transaction.followFirmware()

@@ -180,6 +180,18 @@ struct HostFitness {
     func arrivalWarning(_ vm: VMEntry, on host: Int) -> HostObstacle? {
         guard vm.startOrders.first?.isRunning == true else { return nil }
         return inspections[host]?.unreceivable?[vm.uuid] ?? versionWarning(vm, on: host)
+            ?? ownerWarning(vm, on: host)
+    }
+
+    /// Says that libvirt on `host` would give the VM's images to another user, while the source writes them.
+    private func ownerWarning(_ vm: VMEntry, on host: Int) -> HostObstacle? {
+        guard let source = vm.startOrders.first.flatMap({ inspections[$0.host]?.emulator }), source.user != 0,
+            let own = inspections[host]?.emulator, own.changesOwners, own.user != source.user,
+            vm.needs?.writtenDisks.contains(where: {
+                $0.hasPrefix("/") ? !$0.hasPrefix("/dev/") : $0.hasPrefix("volume ")
+            }) == true
+        else { return nil }
+        return .otherEmulatorUser(user: own.user, sourceUser: source.user)
     }
 
     /// The refusal, or else any failed check but that of the capacity.

@@ -1,20 +1,20 @@
 import Glibc
 
 /// A point in time in the zone of this host, or in the one that `TZ` names.
-struct LocalTime {
+package struct LocalTime {
     /// `2026-03-01`.
-    let day: String
+    package let day: String
     /// `12:00:01`.
-    let clock: String
+    package let clock: String
     /// `CET`.
-    let zone: String
+    package let zone: String
     /// How far the zone is ahead of UTC at that time.
-    let offsetSeconds: Int64
+    package let offsetSeconds: Int64
 
     /// Converts seconds since 1970.
     ///
     /// The corresponding C function is `localtime_r`.
-    init(_ seconds: Int64) {
+    package init(_ seconds: Int64) {
         var time = time_t(seconds)
         // Both pointers live for the call. The zone's name belongs to the C library, which never frees it.
         var parts = unsafe tm()
@@ -29,8 +29,16 @@ struct LocalTime {
         clock = words.suffix(3).joined(separator: ":")
     }
 
+    /// The offsets from UTC in January and in July of this year, in seconds; it reads the zone again.
+    package static func seasonalOffsets() -> [Int64] {
+        tzset()
+        let year: Int64 = 31_556_952
+        let january = WallClock.secondsSince1970 / year * year + year / 24
+        return [january, january + year / 2].map { LocalTime($0).offsetSeconds }
+    }
+
     /// When a local day begins, in seconds since 1970; day 0 is 1970-01-01.
-    static func midnight(ofDay number: Int64) -> Int64 {
+    package static func midnight(ofDay number: Int64) -> Int64 {
         let utc = number * 86_400
         // The offset can change between the two midnights, so it is looked up twice.
         return utc - LocalTime(utc - LocalTime(utc).offsetSeconds).offsetSeconds
