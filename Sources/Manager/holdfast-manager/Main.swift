@@ -15,7 +15,8 @@ struct HoldfastManager: ParsableCommand {
         discussion: """
             Needs the daemon, holdfastd, which reports the live hosts. You can restart the manager at any time; \
             guests keep running. Exit status: 0 stopped on request; 69 another manager runs here; 70 a bug; 71 the \
-            system refused something; 73 a directory or file cannot be used; 78 the configuration is wrong.
+            system refused something; 73 a directory or file cannot be used; 77 this host was removed \
+            from its pool; 78 the configuration is wrong.
             """,
         version: HoldfastVersion.text
     )
@@ -45,7 +46,7 @@ struct HoldfastManager: ParsableCommand {
             settings = try DaemonSettings(contentsOf: config)
             monitor = try ConfigurationMonitor(settings)
         } catch {
-            try end(.configuration, error.description)
+            try end(error.isRemoved ? .removed : .configuration, error.description)
         }
         if checkConfig {
             print(ManagerService.summary(settings))
@@ -76,6 +77,8 @@ enum ManagerExit: Int32 {
     case system = 71
     /// A directory or file cannot be used.
     case cannotCreate = 73
+    /// The host was removed from its pool, so systemd does not restart the manager.
+    case removed = 77
     case configuration = 78
 }
 

@@ -1,5 +1,6 @@
 import DaemonAPI
 import Health
+import LinuxPlatform
 import ManagerAPI
 import Testing
 
@@ -200,6 +201,26 @@ struct OverviewTests {
         #expect(overview.incident?.hasPrefix("At \(clock(38_741)), lab3 lost the storage of a VM") == true)
     }
 
+    @Test("a loss that was over before the next one is not part of its story", arguments: [38_730, 38_775])
+    mutating func separateIncidents(firstEnd: Int64) {
+        pool.ledger = LedgerReport()
+        for (vm, host, began, ended) in [("db", "lab2", 38_710, firstEnd), ("web", "lab3", 38_770, 38_790)]
+            as [(String, String, Int64, Int64)]
+        {
+            var outage = VMOutage(
+                number: 1,
+                vm: vm,
+                cause: .hostFailed,
+                host: host,
+                began: TimeRange(began, began)
+            )
+            (outage.hostOffAt, outage.ended, outage.nextHost) = (ended, TimeRange(ended, ended), "lab1")
+            pool.ledger?.outages.append(outage)
+        }
+        #expect(overview.incident?.contains("lab3 stopped answering at \(clock(38_770))") == true)
+        #expect(overview.incident?.contains("lab2") == (firstEnd > 38_770))
+    }
+
     @Test("a killed emulator is an incident")
     mutating func crash() {
         var outage = VMOutage(
@@ -214,7 +235,7 @@ struct OverviewTests {
         pool.ledger?.outages = [outage]
         #expect(
             overview.incident
-                == "web was down for 4 s, beginning at \(clock(38_772)): it crashed on lab3; restarted on lab3."
+                == "web was down for 4 s, beginning at \(clock(38_771)): it crashed on lab3; restarted on lab3."
         )
     }
 

@@ -182,7 +182,7 @@ struct HistoryReport: Codable, Equatable {
     }
 
     static func time(_ range: TimeRange) -> String {
-        guard range.latest - range.earliest > 6 else {
+        guard range.isVague else {
             return TimeText.second((range.earliest + range.latest) / 2)
         }
         let (first, last) = (LocalTime(range.earliest), LocalTime(range.latest))
@@ -243,6 +243,11 @@ extension HostFailure {
             "\(HistoryReport.time(began))  \(host) failed, because it \(cause.words);"
             + " \(away ?? "it is not back")\(words ?? "")"
     }
+}
+
+extension TimeRange {
+    /// Whether the range is too long to be shown as one time.
+    var isVague: Bool { latest - earliest > 6 }
 }
 
 extension String {

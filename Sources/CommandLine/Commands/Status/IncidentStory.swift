@@ -1,11 +1,12 @@
 import DaemonAPI
 import Health
+import LinuxPlatform
 import ManagerAPI
 
 /// The last loss of hosts, of a VM, or of this host's statefile, in a few sentences.
 ///
-/// The ledger's outages outlast restarts and are the same everywhere, but have only hosts that ran VMs. The
-/// daemon adds the others, and exact times. All times here are milliseconds since 1970.
+/// The history outlasts restarts and is the same everywhere, so its times count. The daemon adds what the
+/// history does not have yet. All times here are milliseconds since 1970.
 struct IncidentStory {
     private struct Loss {
         var row: Int
@@ -15,8 +16,15 @@ struct IncidentStory {
         var hasStayedUp = false
         var cause = HostFailure.Cause.silent
         var outages: [VMOutage] = []
+        /// When `holdfast history` says that it began, in seconds; nil if it is not there.
+        var recorded: TimeRange?
 
-        var began: Int64 { silentAt ?? offAt ?? 0 }
+        var began: Int64 { recorded.map { ($0.earliest + $0.latest) * 500 } ?? silentAt ?? offAt ?? 0 }
+        /// When the pool had dealt with it; nil while it has not.
+        var ended: Int64? {
+            let ends = [offAt] + outages.map { $0.ended.map { $0.latest * 1000 } }
+            return ends.contains(nil) ? nil : ends.compactMap(\.self).max()
+        }
     }
 
     private let report: StatusReport
@@ -24,7 +32,7 @@ struct IncidentStory {
     /// The wall time at which the boot clock was zero.
     private let bootedAt: Int64?
 
-    /// Losses that are further apart belong to different incidents.
+    /// Losses that begin further apart always belong to different incidents.
     private static let quietMilliseconds: Int64 = 120_000
     private static let hostLimit = 3
 
@@ -38,7 +46,10 @@ struct IncidentStory {
     var text: String? {
         var series: [Loss] = []
         for loss in losses.sorted(by: { $0.began > $1.began }) {
-            guard (series.last?.began ?? loss.began) - loss.began < Self.quietMilliseconds else { break }
+            let next = series.last?.began ?? loss.began
+            guard next - loss.began < Self.quietMilliseconds else { break }
+            // A loss that was over before the next one began is another incident.
+            guard series.isEmpty || loss.ended ?? .max >= next else { continue }
             if !series.contains(where: { $0.row == loss.row }) { series.append(loss) }
         }
         let latest = max(
@@ -48,11 +59,11 @@ struct IncidentStory {
         if let own = pool.ledger?.outages.last(where: {
             [.crashed, .hung, .diskError, .diskLost].contains($0.cause)
         }),
-            own.began.earliest * 1000 > latest + (series.isEmpty ? 0 : Self.quietMilliseconds)
+            own.began.earliest * 1000 > max(latest, series.first?.ended ?? 0)
         {
             let length = own.ended.map { _ in " for \(HistoryReport.length(own.seconds(now: 0)))" } ?? ""
             return
-                "\(own.vm) was down\(length), beginning \(time(own.began.latest * 1000)):"
+                "\(own.vm) was down\(length), beginning \(time(own.began)):"
                 + " \(own.story(pool.ledger?.failures ?? []))."
         }
         if let text = isolation(after: series) { return text }
@@ -107,8 +118,12 @@ struct IncidentStory {
             losses[index].offAt = offAt
             losses[index].cause = HostFailure.Cause(seen)
             losses[index].hasStayedUp = seen.hasStayedUp
-            // The ledger has the time when the disk was lost, which is long before the silence.
-            if losses[index].cause == .guestDiskLost, losses[index].silentAt != nil { continue }
+            if losses[index].recorded == nil {
+                losses[index].recorded =
+                    pool.ledger?.failures.last {
+                        $0.host == name(seen.index) && $0.life == seen.number
+                    }?.began
+            }
             // Date the silence only if there was one; a host that was fenced or rebooted quickly had none.
             if seen.lastSignAtNanoseconds < seen.noticedAtNanoseconds {
                 losses[index].silentAt = wall(seen.lastSignAtNanoseconds)
@@ -129,26 +144,27 @@ struct IncidentStory {
         { same in
             Loss(
                 row: report.hosts.first { $0.name == same[0].host }?.index ?? -1,
-                silentAt: (same[0].began.earliest + same[0].began.latest) * 500,
                 offAt: same[0].hostOffAt.map { $0 * 1000 },
                 cause: pool.ledger?.failures.first { $0.number == same[0].failure }?.cause ?? .silent,
-                outages: same
+                outages: same,
+                recorded: same[0].began
             )
         }
     }
 
     private func end(of loss: Loss) -> String {
+        let began = loss.recorded.map(time) ?? time(loss.began)
         if loss.hasStayedUp {
-            return "\(name(loss.row)) dropped out \(time(loss.began)), and came back without a reset."
+            return "\(name(loss.row)) dropped out \(began), and came back without a reset."
         }
         guard [.silent, .crashed].contains(loss.cause) else {
-            return PlainWords.capital("\(time(loss.began)), \(name(loss.row)) \(loss.cause.words).")
+            return PlainWords.capital("\(began), \(name(loss.row)) \(loss.cause.words).")
         }
-        guard let silentAt = loss.silentAt else {
-            return "\(name(loss.row)) failed, and the pool went on without it \(time(loss.began))."
+        guard loss.recorded != nil || loss.silentAt != nil else {
+            return "\(name(loss.row)) failed, and the pool went on without it \(began)."
         }
-        return "\(name(loss.row)) stopped answering \(time(silentAt))."
-            + (loss.offAt.map { " After \(span(max(0, $0 - silentAt))) the pool went on without it." }
+        return "\(name(loss.row)) stopped answering \(began)."
+            + (loss.offAt.map { " After \(span(max(0, $0 - loss.began))) the pool went on without it." }
                 ?? (loss.outages.isEmpty ? " Its VMs wait until it is fenced." : ""))
     }
 
@@ -175,6 +191,13 @@ struct IncidentStory {
         if seconds < 120 { return "\(seconds) s" }
         if seconds < 7200 { return "\(seconds / 60) min" }
         return seconds < 172_800 ? "\(seconds / 3600) h" : "\(seconds / 86_400) d"
+    }
+
+    /// The time as `holdfast history` has it.
+    private func time(_ range: TimeRange) -> String {
+        guard range.isVague else { return time((range.earliest + range.latest) / 2 * 1000) }
+        return
+            "\(time(range.latest * 1000)), or up to \(span((range.latest - range.earliest) * 1000)) earlier"
     }
 
     /// `at 10:46:11 UTC`, with the date unless that is today's.
