@@ -40,6 +40,7 @@ final class HostProbes: Sendable {
         let daemon = AdminClient(path: settings.paths.daemonSocket, timeout: .seconds(2))
         if let figures = try? daemon.call(FiguresCommand()) { audit.take(figures, timing: status.timing) }
         audit.warnings += status.warnings
+        audit.utcOffsets = LocalTime.seasonalOffsets()
         audit.mirrorObstacle = BoundedCall.within(.seconds(5)) { DRBD.obstacle } ?? "LVM does not answer"
         examineCeph(status, own, into: &audit)
         audit.libvirt = libvirt(migrationURIs.filter { status.members.contains($0.key) })
@@ -141,6 +142,13 @@ final class HostProbes: Sendable {
     /// The part of the audit that needs no call to libvirtd.
     static func libvirtFiles() -> HostAudit.Libvirt {
         var libvirt = HostAudit.Libvirt()
+        libvirt.daemon = .local
+        if SELinux.isEnforcing {
+            if !SELinux.hasPolicyModule { libvirt.lacksPolicyModule = true }
+            if SELinux.isOff(SELinux.nfsBoolean), OwnMounts.read() != nil {
+                libvirt.disabledBoolean = SELinux.nfsBoolean
+            }
+        }
         if !OwnProcess.mayExecute(StartHook.path) {
             libvirt.hookError = "its file is missing or not executable"
         }
@@ -168,7 +176,7 @@ final class HostProbes: Sendable {
         for (peer, uri) in peers {
             switch seen[uri] ?? silence {
             case .answered(let uuid?, _, _) where uuid == ownUUID:
-                libvirt.unreachable[peer] = "the libvirtd at \(uri) has the same host UUID, \(uuid)"
+                libvirt.unreachable[peer] = "libvirt at \(uri) has the same host UUID, \(uuid)"
             case .answered: break
             case .failed(let reason): libvirt.unreachable[peer] = reason
             }

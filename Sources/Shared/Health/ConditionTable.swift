@@ -176,8 +176,7 @@ extension Condition.Kind {
             .error,
             "{host} reaches the statefile, but is not heard over the network",
             consequence:
-                "Its VMs keep running. The host that is cut off is fenced after policy.path-loss-limit, or sooner if "
-                + "its ports have no carrier.",
+                "If that lasts, the host that is cut off is fenced. Its VMs keep running until then.",
             remedy: "Check the cables and the firewall for the heartbeat's UDP port.",
             alert: Alert(.condition, after: .zero)
         ),
@@ -317,6 +316,13 @@ extension Condition.Kind {
             "XAPI has just started, and waits up to 30 minutes for each disabled host: {hosts}",
             consequence: "No VM is restarted when its host fails.",
             remedy: "Enable that host with 'xe host-enable', or shut it down."
+        ),
+        Self(
+            .xapiMonitorStalled,
+            .critical,
+            "XAPI's HA monitor on the coordinator {host} has not asked for the live hosts for over a minute",
+            consequence: "No VM is restarted when its host fails.",
+            remedy: "Unless XAPI is still restarting VMs, run 'xe-toolstack-restart' on {host}."
         ),
         Self(
             .xapiUnreachable,
@@ -945,9 +951,9 @@ extension Condition.Kind {
         Self(
             .libvirtDown,
             .critical,
-            "libvirtd cannot be used: {error}",
+            "libvirt cannot be used: {error}",
             consequence: "No VM can start on this host.",
-            remedy: "See 'systemctl status libvirtd' on {host}."
+            remedy: "See 'systemctl status {daemon}' on {host}."
         ),
         Self(
             .systemDiskFailed,
@@ -962,7 +968,21 @@ extension Condition.Kind {
             .critical,
             "the libvirt hook does not guard {host}: {error}",
             consequence: "A start by hand can boot an old definition, or run a VM twice.",
-            remedy: "Make sure that /etc/libvirt/hooks/qemu.d/holdfast is executable, then reload libvirtd."
+            remedy: "Make sure that /etc/libvirt/hooks/qemu.d/holdfast is executable, then reload {daemon}."
+        ),
+        Self(
+            .noSELinuxModule,
+            .warning,
+            "SELinux is enforcing, and the policy module holdfast is not loaded",
+            consequence: "SELinux can deny live migrations, and the hook that admits each start.",
+            remedy: "Run '/usr/libexec/holdfast/package-step load-policy' on {host}."
+        ),
+        Self(
+            .selinuxBoolean,
+            .warning,
+            "the SELinux boolean {boolean} is off",
+            consequence: "No VM with a disk on NFS can start on this host.",
+            remedy: "Run 'setsebool -P {boolean} on' on {host}."
         ),
         Self(
             .guestsStartAtBoot,
@@ -996,7 +1016,7 @@ extension Condition.Kind {
             remedy:
                 "Try 'virsh -c URI version' there. Over SSH, sshd must run and admit the user "
                 + "holdfast-ssh; restart holdfast-manager after you install it. Check "
-                + "manager.migration-uri, the firewall, any certificates, and host_uuid in libvirtd.conf."
+                + "manager.migration-uri, the firewall, any certificates, and host_uuid in {daemon}.conf."
         ),
         Self(
             .mixedHypervisors,
@@ -1015,6 +1035,31 @@ extension Condition.Kind {
             consequence:
                 "A VM with host-model or host-passthrough cannot migrate to a host that lacks one of its features.",
             remedy: "Give such VMs that model with 'virsh edit', and restart them."
+        ),
+        Self(
+            .mixedTimeZones,
+            .warning,
+            "the hosts' time zones differ: {values}",
+            consequence:
+                "A guest with <clock offset='localtime'/>, as Windows has, gets a wrong time when it starts on"
+                + " another host.",
+            remedy: "Give all hosts the same zone with 'timedatectl set-timezone'."
+        ),
+        Self(
+            .mixedEmulatorUsers,
+            .warning,
+            "the hosts run QEMU with different user or group IDs: {values}",
+            consequence:
+                "A migration would take the image files from the running guest, so the pool refuses it between"
+                + " hosts with different users. Do not migrate by hand either.",
+            remedy: "Give QEMU's account the same IDs on all hosts, or set user and group in qemu.conf."
+        ),
+        Self(
+            .mixedSecurityDrivers,
+            .warning,
+            "libvirt's security drivers differ: {values}",
+            consequence: "libvirt refuses to migrate a confined guest to a host that lacks its driver.",
+            remedy: "Enable the same driver on all hosts; see security_driver in qemu.conf."
         ),
     ]
 
@@ -1049,7 +1094,7 @@ extension Condition.Kind {
         Self(
             .vmHalted,
             .critical,
-            "{vm} is protected and {state}",
+            "{vm} {state}",
             consequence: "It does no work until the cause is gone.",
             remedy: "See why with '{command}'.",
             command: "holdfast why {vm}",
@@ -1058,7 +1103,7 @@ extension Condition.Kind {
         Self(
             .vmDown,
             .critical,
-            "{vm} is protected and is not known to run: {state}",
+            "{vm} should run, but is not known to: {state}",
             consequence: "The pool keeps trying to start it.",
             remedy: "See why with '{command}'.",
             command: "holdfast why {vm}",

@@ -23,7 +23,8 @@ struct PoolReboot: RequestCommand {
     @Argument(help: ArgumentHelp("The hosts, in this order. (default: all)", valueName: "host"))
     var hosts: [String] = []
     @Flag(help: "Show where each VM would go, and change nothing.") var dryRun = false
-    @Flag(help: "Shut down the VMs that cannot migrate, and restart them on other hosts.") var restart = false
+    @Flag(help: "Shut down the VMs that cannot migrate; they start elsewhere, or after the reboot.")
+    var restart = false
     @Flag(help: "Return once the pool has begun.") var noWait = false
     @Flag(help: "Follow the reboots that are under way, or say how the last ones ended.") var status = false
     @Flag(help: "Reboot no further host; the one whose turn it is finishes.") var cancel = false
@@ -35,8 +36,6 @@ struct PoolReboot: RequestCommand {
 
     /// What `--dry-run` prints.
     struct Plan: Codable { var hosts: [EvacuationReport] }
-
-    private static let advice = "see 'holdfast status', and go on with 'holdfast pool reboot HOST...'"
 
     func validate() throws {
         guard Set(hosts).count == hosts.count else { throw ValidationError("a host is named twice") }
@@ -88,7 +87,12 @@ struct PoolReboot: RequestCommand {
         let forecast = names.lazy.compactMap { connection.forecast(without: $0) }.first.map {
             " Meanwhile, \($0)."
         }
-        try confirmation.ask("\(names.joined(separator: ", ")) are rebooted, one at a time.\(forecast ?? "")")
+        let restarted = plan.hosts.flatMap(\.steps).filter(\.isRestart).map(\.vm)
+        try confirmation.ask(
+            "\(names.joined(separator: ", ")) are rebooted, one at a time.\(forecast ?? "")"
+                + (restarted.isEmpty
+                    ? "" : " These VMs are shut down for it: \(restarted.joined(separator: ", ")).")
+        )
         let steps = try names.map { name in
             var step = MaintenanceRequest(host: try connection.host(name).row, isOn: true)
             (step.rebootsFrom, step.restarts) = ("", restart)
@@ -118,7 +122,7 @@ struct PoolReboot: RequestCommand {
     private func finish(_ sequence: SequenceRequest) throws(CommandFailure) {
         do throws(CommandFailure) {
             try connection.follow(sequence, for: .seconds(7 * 86_400), output, advice: "the pool goes on")
-        } catch { throw CommandFailure(error.status, "\(error.message); \(Self.advice)") }
+        } catch { throw CommandFailure(error.status, "\(error.message); \(advice)") }
         try output.say("all hosts have rebooted, and their VMs are back")
     }
 

@@ -62,6 +62,41 @@ struct HostSetup {
                 "\(options.folder) cannot be written; run this command with sudo"
             )
         }
+        if let refusal = libvirtVersion.flatMap(LibvirtDaemon.refusal) {
+            throw CommandFailure(.refused, "\(refusal); nothing was changed")
+        }
+    }
+
+    /// The version of libvirt's daemon; nil if it does not answer.
+    ///
+    /// The manager checks it at each connection.
+    private var libvirtVersion: [Int]? {
+        let text = HostSetup.output(
+            of: "virsh",
+            "--readonly",
+            "-c",
+            settings.manager.libvirtURI,
+            "version",
+            "--daemon"
+        )
+        let line = text?.split(separator: "\n").first { $0.hasPrefix("Running against daemon: ") }
+        return line?.split(separator: " ").last?.split(separator: ".").compactMap { Int($0) }
+    }
+
+    /// What a program of the system prints, untranslated; nil if it is missing, fails or hangs.
+    static func output(of program: String, _ arguments: String...) -> String? {
+        let directories = ["/usr/sbin", "/usr/bin", "/sbin", "/bin"]
+        guard let path = directories.map({ "\($0)/\(program)" }).first(where: SmallFile.exists) else {
+            return nil
+        }
+        let environment = ["LC_ALL=C", "PATH=" + directories.joined(separator: ":")]
+        let run = try? ProgramRun(
+            path,
+            arguments,
+            environment: environment,
+            deadline: BootClock().now() + .seconds(20)
+        )
+        return run?.ending == .exited(status: 0) ? run?.output : nil
     }
 
     private static func read(
@@ -152,6 +187,7 @@ struct HostSetup {
         return (isOwn ? [Condition(.hostServesStatefile).journalText] : [])
             + interfaces.flatMap { PhysicalPorts.hazards(below: $0) }.map(\.description).uniqued
             + (settings.machineProof == nil ? [settings.missingMachineProof] : [])
+            + Firewall.warnings(settings, own)
     }
 
     private static func migration(_ settings: DaemonSettings) -> [String] {
@@ -159,7 +195,7 @@ struct HostSetup {
         let words =
             SmallFile.exists(SSHKeys.serverKeyFile)
             ? "over SSH: the pool's hosts may use this host's libvirt, as the user \(SSHKeys.account)"
-            : "needs an SSH server: apt install openssh-server && systemctl restart holdfast-manager"
+            : "needs an SSH server: install openssh-server, then run 'systemctl restart holdfast-manager'"
         return ["  migration  " + words]
     }
 

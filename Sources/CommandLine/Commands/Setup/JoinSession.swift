@@ -111,7 +111,9 @@ final class JoinSession {
         let clock = BootClock()
         let deadline = clock.now() + .seconds(5)
         while let obstacle = pathProbe.obstacle(names: names) {
-            guard clock.now() < deadline else { throw ChangeRefusal(obstacle) }
+            guard clock.now() < deadline else {
+                throw ChangeRefusal(obstacle + "." + Firewall.adviceForPeers(settings))
+            }
             pathProbe.step()
             clock.sleep(until: clock.now() + .milliseconds(20))
         }

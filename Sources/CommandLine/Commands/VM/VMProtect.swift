@@ -31,7 +31,7 @@ struct VMChoice: ParsableArguments {
             guard list.outside != nil else {
                 throw CommandFailure(
                     .refused,
-                    "no host has listed libvirt's VMs; see 'systemctl status libvirtd'"
+                    "no host has listed libvirt's VMs; see 'holdfast status'"
                 )
             }
             _ = try connection.row(host)

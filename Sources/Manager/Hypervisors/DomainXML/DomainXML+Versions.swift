@@ -27,6 +27,17 @@ extension XMLTree {
         return cpu.all("feature").contains { $0.attributes == ["policy": "require", "name": "ht"] }
     }
 
+    /// Whether the domain has a virtio device; libvirt names that in a device's type, model or bus.
+    package var hasVirtioDevice: Bool {
+        (self["devices"]?.children ?? []).contains { device in
+            [
+                device.attributes["type"], device.attributes["model"], device.attributes["bus"],
+                device["model"]?.attributes["type"], device["target"]?.attributes["bus"],
+                device["driver"]?.attributes["type"],
+            ].contains { $0?.hasPrefix("virtio") == true }
+        }
+    }
+
     /// From `virsh capabilities`: the machine type for each alias of the host's own architecture.
     package var machineAliases: [String: String] {
         let own = all("guest").compactMap { $0["arch"] }.filter {

@@ -65,7 +65,7 @@ extension LibvirtDriver {
         guard !activations.isBusy(domain.uuid) else { return .pending("its disks are being given up") }
         let verdict = diskChecks.verdict(for: request) { [inspector, connection = monitor.connection] in
             guard domain.volumes.isEmpty || connection != nil else {
-                return .pending("libvirtd does not answer")
+                return .pending("\(LibvirtDaemon.local) does not answer")
             }
             // The storage driver does not wait for the hook, so it can say where a volume is.
             let checks = connection.map { StartChecks(domain: domain, connection: $0) }

@@ -11,7 +11,7 @@ extension LibvirtDriver {
     private static let unwindLimit = TimeSpan.seconds(5)
 
     static func brokenConnection(before name: String) -> HypervisorError {
-        let reason = "the connection to libvirt broke before the start; see 'systemctl status libvirtd'"
+        let reason = "the connection to libvirt broke before the start; \(LibvirtDaemon.advice)"
         return .failed(name: name, reason: reason)
     }
 
@@ -24,7 +24,7 @@ extension LibvirtDriver {
         if run.step == .creating, isLate {
             let reason =
                 "libvirt did not create it, and nothing has happened for \(limit);"
-                + " see 'journalctl -u libvirtd' on this host"
+                + " see 'journalctl -u \(LibvirtDaemon.local)' on this host"
             run.step = .failing(.failed(name: run.record.name, reason: reason))
         }
         // Fail on a broken connection: the start may hang on a new socket, which has no keepalive yet.

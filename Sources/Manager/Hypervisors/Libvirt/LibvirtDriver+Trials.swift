@@ -80,10 +80,17 @@ extension LibvirtDriver {
 
     /// Adds what trials, versions and drives show.
     func addFindings(to inspection: inout Inspection) {
-        trials.shared.withLock { shared in
+        let (installed, replaced) = trials.shared.withLock { shared in
             inspection.proofs = shared.proofs
             inspection.versions = shared.versions
+            return (shared.versions.qemu, shared.replacedEmulators)
         }
+        let oversized = runs.filter { uuid, run in
+            let qemu = run.record.process.flatMap { replaced[$0] } ?? installed
+            return HypervisorVersions.oversizesVirtqueues(qemu: qemu) && lives[uuid]?.hasVirtioDevice == true
+        }
+        if !oversized.isEmpty { inspection.oversizedVirtqueues = oversized.keys.sorted() }
+        if monitor.error(now: clock.now()) != nil { inspection.failedDaemon = .local }
         let missing = lives.compactMapValues(\.missingMedia).filter { runs[$0.key] != nil }
         inspection.unreadableMedia = media.unreadable
         inspection.missingMedia = missing.isEmpty ? nil : missing

@@ -75,8 +75,8 @@ package final class LibvirtDriver: HypervisorDriver {
     static let silenceLimit = TimeSpan.seconds(30)
     /// How long libvirt has to say how a domain ended, once nothing is left of it.
     static let wordLimit = TimeSpan.seconds(1)
-    /// How long the report of an end waits for a new start after `virsh destroy` or a revert, or for a
-    /// firmware copy.
+    /// How long the report of an end waits for a new start after a shutdown, `virsh destroy` or a revert,
+    /// or for a firmware copy.
     static let endLimit = TimeSpan.seconds(3)
     /// How long a migration that has failed or was aborted may keep its guest.
     static let abortLimit = TimeSpan.seconds(10)
@@ -181,8 +181,10 @@ package final class LibvirtDriver: HypervisorDriver {
     /// What is wrong with libvirt; what ran counts as running meanwhile.
     package var error: String? {
         monitor.error(now: clock.now()).map {
-            "libvirt does not answer at \(address.uri) (\($0.text)): what ran on this host counts as running, and "
-                + "nothing is started here; see 'systemctl status libvirtd'"
+            guard !monitor.isTooOld else { return $0.text }
+            return
+                "libvirt does not answer at \(address.uri) (\($0.text)): what ran on this host counts as running, and "
+                + "nothing is started here; \(LibvirtDaemon.advice)"
         }
     }
 

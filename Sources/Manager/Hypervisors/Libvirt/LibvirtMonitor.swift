@@ -62,6 +62,7 @@ final class LibvirtMonitor: Sendable {
         var endings: [String: DomainEnding.How] = [:]
         var error: String? = "it was not reached yet"
         var errorSince: MonotonicInstant
+        var isTooOld = false
         /// When libvirt last answered during a list; nil between lists.
         var askedAt: MonotonicInstant?
         var hints: [String: (how: DomainEnding.How, at: MonotonicInstant)] = [:]
@@ -126,6 +127,9 @@ final class LibvirtMonitor: Sendable {
         }
     }
 
+    /// Whether libvirt answers, and the error is that its version is refused.
+    var isTooOld: Bool { shared.withLock { $0.isTooOld } }
+
     /// How a domain ended, if libvirt has said so.
     func ending(of uuid: String) -> DomainEnding.How? { shared.withLock { $0.endings[uuid] } }
 
@@ -174,7 +178,7 @@ final class LibvirtMonitor: Sendable {
                 }
                 lose("the connection to \(address.uri) was closed")
             } catch {
-                lose(error.description)
+                lose(error.description, isTooOld: error.kind == .tooOld)
             }
             _ = waker.wait(until: clock.now() + LibvirtMonitor.retryInterval)
         }
@@ -183,7 +187,11 @@ final class LibvirtMonitor: Sendable {
 
     private func connect() throws(LibvirtError) -> LibvirtConnection {
         ask()
-        return try LibvirtConnection(uri: address.uri) { [weak self] event in self?.heard(event) }
+        let connection = try LibvirtConnection(uri: address.uri) { [weak self] event in self?.heard(event) }
+        if let refusal = connection.libvirtVersion().flatMap(LibvirtDaemon.refusal) {
+            throw LibvirtError(.tooOld, refusal)
+        }
+        return connection
     }
 
     private func ask() {
@@ -247,7 +255,7 @@ final class LibvirtMonitor: Sendable {
         shared.withLock { shared in
             shared.connection = connection
             shared.snapshot = snapshot
-            shared.error = nil
+            (shared.error, shared.isTooOld) = (nil, false)
             shared.askedAt = nil
         }
         guard let former else { return changed() }
@@ -258,12 +266,12 @@ final class LibvirtMonitor: Sendable {
         }
     }
 
-    private func lose(_ text: String) {
+    private func lose(_ text: String, isTooOld: Bool = false) {
         let now = clock.now()
         shared.withLock { shared in
             if shared.error == nil { shared.errorSince = now }
             shared.connection = nil
-            shared.error = text
+            (shared.error, shared.isTooOld) = (text, isTooOld)
             shared.askedAt = nil
         }
     }

@@ -29,6 +29,7 @@ final class LiveDomain {
     /// Whether `state` has `XMLTree.owedMedia`.
     private(set) var owesMedia = false
     private(set) var hasHTFlag: Bool?
+    private(set) var hasVirtioDevice = false
     /// The media that the pool has left out, as of the last `definition`.
     private(set) var missingMedia: String?
     private var texts: DomainTexts?
@@ -42,6 +43,7 @@ final class LiveDomain {
         state = try? DomainXML(texts.state)
         owesMedia = state?.tree.owedMedia.isEmpty == false
         hasHTFlag = state?.tree.hasHTFlag
+        hasVirtioDevice = state?.tree.hasVirtioDevice == true
         return true
     }
 

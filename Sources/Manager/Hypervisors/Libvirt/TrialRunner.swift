@@ -14,6 +14,8 @@ final class TrialRunner: Sendable {
         /// The memory that each VM needs with its emulator, in MiB.
         var sizes: [String: Int] = [:]
         var versions = HypervisorVersions()
+        /// The QEMU version of each emulator whose program an upgrade has replaced since its start.
+        var replacedEmulators: [ProcessIdentity: [Int]] = [:]
         /// The trial that is ordered or under way.
         var trial: (uuid: String, isAwaited: Bool, begun: MonotonicInstant)?
         var isAborted = false
@@ -51,6 +53,7 @@ final class TrialRunner: Sendable {
     private let waker: Waker
     private let monitor: LibvirtMonitor
     private let inspector: Inspector
+    private let emulator: Emulator
     private let uri: String
     private let directory: String
     /// Whether libvirt runs on this host's files, and so can start emulators.
@@ -74,6 +77,7 @@ final class TrialRunner: Sendable {
         throws(SystemError)
     {
         self.inspector = inspector
+        emulator = Emulator(runDirectory: address.runDirectory, guestCgroup: nil)
         uri = address.uri
         isLocal = address.folders != nil
         self.monitor = monitor
@@ -97,6 +101,7 @@ final class TrialRunner: Sendable {
         shared.withLock { $0.schedule.entries = entries }
         var (shapes, lookedAt) = ([String: Shape](), MonotonicInstant.distantPast)
         var tested: XMLTree?
+        var times: [String: Int64] = [:]
         weak var known: LibvirtConnection?
         while !shared.withLock({ $0.isClosed }) {
             let trial = shared.withLock { $0.trial }
@@ -106,8 +111,9 @@ final class TrialRunner: Sendable {
                 if isNew { clear(connection) }
                 if shared.withLock({ exchange(&$0.hasChanged, with: false) }) || isNew || trial != nil
                     || clock.now() - lookedAt >= TrialRunner.softwareInterval
+                    || times.contains(where: { (try? FileStatus.of($0.key).modified) != $0.value })
                 {
-                    look(connection, &shapes, isNew: isNew)
+                    times = look(connection, &shapes, isNew: isNew)
                     lookedAt = clock.now()
                 }
                 if isNew { tested = nil }
@@ -175,15 +181,18 @@ final class TrialRunner: Sendable {
         return .passed
     }
 
-    /// Brings versions and fingerprints up to date.
-    private func look(_ connection: LibvirtConnection, _ shapes: inout [String: Shape], isNew: Bool) {
-        let (vms, former) = shared.withLock { ($0.vms, $0.versions) }
+    /// Brings versions and fingerprints up to date, and returns the times of the software's files.
+    private func look(_ connection: LibvirtConnection, _ shapes: inout [String: Shape], isNew: Bool)
+        -> [String: Int64]
+    {
+        let (vms, former, known) = shared.withLock { ($0.vms, $0.versions, $0.replacedEmulators) }
         var versions = connection.versions() ?? former
         versions.aliases = former.aliases
         if versions != former || isNew, let text = try? connection.capabilities() {
             versions.aliases = (try? XMLTree(parsing: text))?.machineAliases ?? [:]
         }
-        shared.withLock { [versions] in $0.versions = versions }
+        let replaced = emulator.replacedVersions(known: known)
+        shared.withLock { [versions] in ($0.versions, $0.replacedEmulators) = (versions, replaced) }
         shapes = vms.compactMapValues { [shapes] vm in
             if let shape = shapes[vm.uuid], shape.definition == vm.definition { return shape }
             guard let domain = try? DomainXML(vm.definition) else { return nil }
@@ -216,6 +225,7 @@ final class TrialRunner: Sendable {
                 shared.publish(now: now)
             }
         }
+        return times
     }
 
     private func carryOut(_ vm: String, isAwaited: Bool) {

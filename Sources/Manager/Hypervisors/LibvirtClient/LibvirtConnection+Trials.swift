@@ -31,20 +31,32 @@ extension LibvirtConnection {
 
     /// The versions, without the machine types; nil if libvirt does not say.
     ///
-    /// The corresponding C functions are `virConnectGetLibVersion` and `virConnectGetVersion`.
+    /// The corresponding C function is `virConnectGetVersion`.
     func versions() -> HypervisorVersions? {
+        guard let libvirt = libvirtVersion() else { return nil }
         let connection = unsafe borrow()
         defer { unsafe giveBack(connection) }
-        var libvirt: UInt = 0
         var qemu: UInt = 0
-        guard unsafe virConnectGetLibVersion(connection, &libvirt) == 0,
-            unsafe virConnectGetVersion(connection, &qemu) == 0
-        else { return nil }
-        func parts(_ number: UInt) -> [Int] { [1_000_000, 1000, 1].map { Int(number / $0 % 1000) } }
+        guard unsafe virConnectGetVersion(connection, &qemu) == 0 else { return nil }
         var versions = HypervisorVersions()
-        versions.libvirt = parts(libvirt)
-        versions.qemu = parts(qemu)
+        versions.libvirt = libvirt
+        versions.qemu = LibvirtConnection.parts(ofVersion: qemu)
         return versions
+    }
+
+    /// The daemon's version, for which libvirt need not probe an emulator.
+    ///
+    /// The corresponding C function is `virConnectGetLibVersion`.
+    func libvirtVersion() -> [Int]? {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
+        var number: UInt = 0
+        guard unsafe virConnectGetLibVersion(connection, &number) == 0 else { return nil }
+        return LibvirtConnection.parts(ofVersion: number)
+    }
+
+    private static func parts(ofVersion number: UInt) -> [Int] {
+        [1_000_000, 1000, 1].map { Int(number / $0 % 1000) }
     }
 
     /// Replaces `XMLTree.owedMedia` of the running domain.

@@ -12,6 +12,8 @@ package struct LibvirtError: Error, Hashable, Sendable, CustomStringConvertible 
         case definition
         /// This host's libvirt or emulator does not support the definition.
         case unsupported
+        /// The daemon is older than `LibvirtDaemon.minimumVersion`.
+        case tooOld
         /// Another job holds the domain; a later try can work.
         case busy
         /// The bitmaps of a checkpoint are missing or damaged.

@@ -78,7 +78,18 @@ package struct HypervisorVersions: Codable, Hashable, Sendable, CustomStringConv
     package init() {}
 
     package var description: String {
-        let texts = [libvirt, qemu].map { $0.map { "\($0)" }.joined(separator: ".") }
-        return "libvirt \(texts[0]) and QEMU \(texts[1])"
+        "libvirt \(libvirt.dotted) and QEMU \(qemu.dotted)"
     }
+
+    /// Whether this QEMU offers 1,024 entries for every virtqueue, whatever the device's own size is.
+    ///
+    /// Seen with 10.0.13; see findings/qemu-11-refuses-older-virtqueues.sh.
+    package static func oversizesVirtqueues(qemu: [Int]) -> Bool {
+        qemu.starts(with: [10, 0]) && !qemu.lexicographicallyPrecedes([10, 0, 13])
+    }
+
+    /// Whether the host's QEMU refuses a migrating guest with such virtqueues.
+    ///
+    /// Later series are left out until they are tried: a wrong prediction would cost a needless restart.
+    package var refusesOversizedVirtqueues: Bool { qemu.starts(with: [11, 1]) }
 }

@@ -219,6 +219,8 @@ package struct SequenceCommand: AdminQuestion {
         package var request: SequenceRequest
         package var by: String
         package var progress: RequestProgress
+        /// The hosts that the sequence was to reboot, and that have neither rebooted nor begun to.
+        package var unrebooted: [String]?
 
         package init(_ request: SequenceRequest, by: String, progress: RequestProgress) {
             (self.request, self.by, self.progress) = (request, by, progress)

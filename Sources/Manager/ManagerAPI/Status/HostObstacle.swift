@@ -58,6 +58,8 @@ package indirect enum HostObstacle: Codable, Explained {
 
     // Only a migration would fail.
     case otherProcessor(error: String), otherVersions(versions: String, isSourceNewer: Bool)
+    case otherEmulatorUser(user: UInt32, sourceUser: UInt32)
+    case refusesVirtqueues(versions: String)
 
     /// The message of an obstacle in a saved pool, which has no types.
     case saved(message: String)
@@ -74,7 +76,7 @@ package indirect enum HostObstacle: Codable, Explained {
             .resetPending, .takesNoVMs, .firstChecks, .bound, .homeUnknown, .unmappedDevice,
             .colocatedVMBound, .notInRule, .noRack, .notRequested, .source, .recentStartFailure,
             .recentMigrationFailure, .lacksColocatedVM, .refusesColocatedVM, .otherProcessor, .otherVersions,
-            .saved:
+            .refusesVirtqueues, .otherEmulatorUser, .saved:
             nil
         case .diskMayBeLost, .diskNotChecked, .missingPath, .missingVolume, .notQCOW2, .inactiveStoragePool,
             .readOnlyPath, .readOnlyDevice, .accessDenied, .rbdFailed, .untrustedPath, .untriedFileSystem,
@@ -149,6 +151,18 @@ extension HostObstacle {
                 "other-versions",
                 "has \(versions), and these refuse a guest with several cores that"
                     + " \(isNewer ? "a newer" : "an older") QEMU has started; restart the VM there"
+            )
+        case .refusesVirtqueues(let versions):
+            (
+                "refuses-virtqueues",
+                "has \(versions), and these refuse the virtio devices of a guest that QEMU 10.0 has"
+                    + " started; the VM needs a restart"
+            )
+        case .otherEmulatorUser(let user, let sourceUser):
+            (
+                "other-emulator-user",
+                "runs QEMU as user \(user) and not \(sourceUser), so it would take the images from the running"
+                    + " guest; give that account the same ID on all hosts"
             )
         case .saved(let message): ("saved", message)
 
@@ -320,7 +334,7 @@ extension UnknownCause: Explained {
     package var entry: (code: String, message: String) {
         switch self {
         case .pending: ("pending", "has no result yet")
-        case .overdue: ("overdue", "has not finished the check in time; a mount or libvirtd may hang there")
+        case .overdue: ("overdue", "has not finished the check in time; a mount or libvirt may hang there")
         case .notReporting: ("not-reporting", "does not report")
         case .noCounter(let disk):
             (

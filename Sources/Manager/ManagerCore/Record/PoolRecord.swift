@@ -1,4 +1,4 @@
-package import DaemonAPI
+import DaemonAPI
 package import ManagerAPI
 
 /// The pool's VMs, where each may run, and why; only the master writes it.

@@ -40,7 +40,12 @@ extension ReportBuilder {
 
     package var sequence: SequenceCommand.Report? {
         guard let running = record?.sequence, let progress = progress(of: running.request) else { return nil }
-        return SequenceCommand.Report(running.request, by: running.by, progress: progress)
+        var report = SequenceCommand.Report(running.request, by: running.by, progress: progress)
+        report.unrebooted = running.request.steps.compactMap { $0.body as? MaintenanceRequest }.filter {
+            $0.rebootsFrom != nil && $0.rebootsFrom == reports[$0.host]?.boot ?? $0.rebootsFrom
+                && record?.maintenance(of: $0.host)?.rebootsFrom == nil
+        }.map { name($0.host) }
+        return report
     }
 
     /// Nil until this host has read the pool record.
