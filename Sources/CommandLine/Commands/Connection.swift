@@ -41,7 +41,7 @@ struct Connection: ParsableArguments {
     var blindness: String? { (try? client(of: .daemon).call(StatusCommand()))?.blindness }
 
     /// Prints `blindness` before a text that may be wrong about the other hosts.
-    func noteBlindness(_ output: Output) {
+    func printBlindness(_ output: Output) {
         if !output.json, let blindness { print(output.ink.warning("! ") + blindness) }
     }
 

@@ -43,8 +43,13 @@ extension RequestCommand {
     func run(_ sequence: SequenceRequest, advice: String) throws(CommandFailure) {
         let status = try submit(sequence, waitingAtLeast: 15)
         try status.requireAnswer()
-        output.note(status.message)
-        try connection.follow(sequence, for: .seconds(86_400), output, advice: "the pool goes on; \(advice)")
+        output.printStep(status.message)
+        try connection.showProgress(
+            sequence,
+            for: .seconds(86_400),
+            output,
+            advice: "the pool goes on; \(advice)"
+        )
     }
 
     /// Prints the request's status, and fails if it is still pending after the wait.
@@ -126,7 +131,7 @@ extension Connection {
     /// Shows the progress of an accepted request until it is done; `advice` ends the message of a timeout.
     ///
     /// The manager may restart meanwhile.
-    func follow(
+    func showProgress(
         _ request: some Request,
         for limit: TimeSpan,
         _ output: Output,

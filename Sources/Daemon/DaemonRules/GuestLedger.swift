@@ -47,7 +47,7 @@ package struct GuestLedger: Equatable, Sendable {
     }
 
     /// The manager says whether the VMs that run or start here pass the gate ([GATE-1]).
-    package mutating func take(_ word: GatePassage?) {
+    package mutating func setPassage(_ word: GatePassage?) {
         passage = word ?? .unknown
         if passage != .unknown { settledPassage = passage }
     }

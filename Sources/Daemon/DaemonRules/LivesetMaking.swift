@@ -4,7 +4,7 @@ package import NodeRuntime
 package import PoolModel
 
 extension LivesetReport {
-    package mutating func take(_ beats: PerHost<ManagerBeat?>) {
+    package mutating func fill(_ beats: PerHost<ManagerBeat?>) {
         self.beats = hosts.indices.map { beats[HostIndex($0)] }
     }
 

@@ -34,7 +34,7 @@ extension StatusReport {
     }
 
     /// Fills in all that the engine knows; the daemon and the simulator share this.
-    package mutating func take(_ engine: EngineStatus, hosts rows: [String], now: MonotonicInstant) {
+    package mutating func fill(_ engine: EngineStatus, hosts rows: [String], now: MonotonicInstant) {
         let table = RowNames(rows)
         phase = PhaseWord(engine.phase)
         // A daemon that starts while high availability is off adopts no view.

@@ -43,7 +43,7 @@ struct Daemon {
         do throws(StartFailure) {
             status = try serve()
         } catch {
-            log.note(.daemonStopping, .critical, error.description, ["EXIT": "\(error.status.rawValue)"])
+            log.write(.daemonStopping, .critical, error.description, ["EXIT": "\(error.status.rawValue)"])
             status = error.status
         }
         notice("STOPPING=1", nil)
@@ -78,7 +78,7 @@ struct Daemon {
         )
         reportStart(shared)
         if let record = former.found?.record, record.mark == .held, record.boot != boot {
-            returns.noteUncleanEnd(record.number)
+            returns.recordUncleanEnd(record.number)
         }
         let (server, serverThread) = try startServer(shared, returns)
         defer {
@@ -93,7 +93,7 @@ struct Daemon {
             limit: settings.policy.crashLimit,
             log: log
         )
-        defer { runs.noteEnd() }  // An orderly exit is not a crash.
+        defer { runs.recordEnd() }  // An orderly exit is not a crash.
         let stack = settings.xapi.map { StackService($0, shared: shared, log: log) }
         do throws(StartFailure) {
             try stack?.start()
@@ -155,7 +155,7 @@ struct Daemon {
 
     /// Locks the memory, and logs the start and any safety warnings.
     private func reportStart(_ shared: DaemonSharedState) {
-        log.note(
+        log.write(
             .daemonStarted,
             .info,
             "holdfastd \(HoldfastVersion.text) starts on \(settings.host.name), \(settings.timing.words), D ="
@@ -188,7 +188,7 @@ struct Daemon {
         do throws(SystemError) {
             let thread = try PlatformThread.start(name: "hf-admin", stackByteCount: 2 << 20) {
                 do throws(AdminServerError) { try server.run() } catch {
-                    log.note(.weakenedSafety, .error, "\(error): this host accepts no commands")
+                    log.write(.weakenedSafety, .error, "\(error): this host accepts no commands")
                 }
             }
             return (server, thread)
@@ -254,22 +254,22 @@ struct Daemon {
             switch reading.current {
             case .found(let found): return found
             case .reconfigured:
-                log.note(
+                log.write(
                     .daemonStopping,
                     .notice,
                     "the pool configuration has changed: the daemon restarts to use it"
                 )
                 return nil
             case .stopped(let words):
-                shared.note(statefileError: words)
+                shared.set(statefileError: words)
                 guard reported != words else { break }
                 reported = words
                 notice("STATUS=\(words)", nil)
             case .waiting(let failure):
-                shared.note(statefileError: failure)
+                shared.set(statefileError: failure)
                 guard reported != failure, reported != nil || failure != HeaderReading.notYet else { break }
                 reported = failure
-                log.note(
+                log.write(
                     .waitingToJoin,
                     .error,
                     "\(JoinSentence.noStatefile) \(failure)",
@@ -282,7 +282,7 @@ struct Daemon {
                     shared.guests.mayHaveInherited
                     ? "it could not resume; a watchdog that a former daemon armed resets this host"
                     : "it was not a member"
-                log.note(.daemonStopping, .notice, "the daemon stops (\(signal)): \(state)")
+                log.write(.daemonStopping, .notice, "the daemon stops (\(signal)): \(state)")
                 return nil
             }
             let now = BootClock().now()
@@ -318,10 +318,10 @@ struct Daemon {
             switch bridge.turn(now: BootClock().now()) {
             case .goOn: break
             case .stop:
-                log.note(.daemonStopping, .info, "the daemon stops: nothing here needs it")
+                log.write(.daemonStopping, .info, "the daemon stops: nothing here needs it")
                 return false
             case .restartGracefully:
-                log.note(
+                log.write(
                     .daemonStopping,
                     .notice,
                     "the daemon exits for a graceful restart: this host stays a member"

@@ -39,7 +39,7 @@ enum HoldfastClusterStack {
         case (.queryLiveset, []): return DaemonCall.ask(.query) ?? Scripts.absent
         case (.proposeMaster, []): return DaemonCall.ask(.propose) ?? Scripts.absent
         case (.disarmFencing, []):
-            defer { ProtectionMark.note(isPoolDisabled: true) }
+            defer { ProtectionMark.record(isPoolDisabled: true) }
             return DaemonCall.ask(.disarm) ?? Scripts.absent
         case (.stopDaemon, []): return DaemonCall.ask(.stop) ?? StackReply(.success)
         case (.startDaemon, []): return scripts.start()
@@ -47,7 +47,7 @@ enum HoldfastClusterStack {
         case (.setPoolState, ["active"]): return DaemonCall.ask(.join) ?? Scripts.absent
         case (.setPoolState, ["invalid"]): return scripts.invalidate()
         case (.setExcluded, []):
-            defer { ProtectionMark.note(isPoolDisabled: false) }
+            defer { ProtectionMark.record(isPoolDisabled: false) }
             return scripts.run(.exclude)
         case (.clearExcluded, []): return scripts.clear()
         case (.setHostWeight, _) where words.count == 2: return Scripts.setWeight(words[1], of: words[0])

@@ -28,7 +28,7 @@ public enum FlightCheckpoint {
             start: EngineStart(boot: .none, nonce: .none, persisted: nil),
             now: .distantPast
         )
-        return takeOut(&engine, in: &words).total
+        return encode(&engine, in: &words).total
     }
 
     /// Writes a checkpoint; `words` is reusable scratch memory.
@@ -38,7 +38,7 @@ public enum FlightCheckpoint {
         writer: inout ByteWriter,
         to bytes: inout MutableSpan<UInt8>
     ) {
-        let count = takeOut(&engine, in: &words)
+        let count = encode(&engine, in: &words)
         writer.writeVariable(UInt64(count.origin), to: &bytes)
         writer.writeVariable(UInt64(count.total - count.origin), to: &bytes)
         WordDelta.encode(words.list, writer: &writer, to: &bytes) { _, before in before }
@@ -61,7 +61,7 @@ public enum FlightCheckpoint {
         var words = StateCoder(rowCount: rowCount)
         words.beginPuttingBack(Array(list.prefix(Int(origin))))
         var engine = try makeEngine(&words)
-        let known = takeOut(&engine, in: &words)
+        let known = encode(&engine, in: &words)
         guard known.origin == Int(origin), known.total == list.count else {
             throw .otherState(written: list.count, known: known.total)
         }
@@ -89,13 +89,13 @@ public enum FlightCheckpoint {
     }
 
     /// Encodes settings and start, then the state; returns the word counts of the first part and the total.
-    private static func takeOut(_ engine: inout Engine, in words: inout StateCoder) -> (
+    private static func encode(_ engine: inout Engine, in words: inout StateCoder) -> (
         origin: Int, total: Int
     ) {
         words.beginTakingOut()
-        words.takeOut(engine.settings)
-        words.takeOut(engine.start)
-        words.takeOut(engine.startedAt)
+        words.encode(engine.settings)
+        words.encode(engine.start)
+        words.encode(engine.startedAt)
         let origin = words.list.count
         engine.code(in: &words)
         return (origin, words.list.count)

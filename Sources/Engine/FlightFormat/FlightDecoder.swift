@@ -173,7 +173,7 @@ public struct FlightDecoder: Sendable {
         in bytes: Span<UInt8>
     ) throws(FlightDamage) {
         words.beginTakingOut()
-        words.takeOut(value)
+        words.encode(value)
         var list = [UInt64](repeating: 0, count: words.list.count + more)
         guard WordDelta.decode(into: &list, reader: &reader, from: bytes, predicted: { _, _ in 0 }) else {
             throw .malformed("a step")

@@ -78,7 +78,7 @@ public struct FlightEncoder: Sendable {
     ) {
         writeHead(.heartbeat, now, &writer, to: &bytes)
         writer.write(heartbeat.sender.rawValue, to: &bytes)
-        takeOut(heartbeat)
+        encode(heartbeat)
         streams.heartbeats.encode(words.list, row: heartbeat.sender.row, writer: &writer, to: &bytes)
     }
 
@@ -90,17 +90,17 @@ public struct FlightEncoder: Sendable {
         to bytes: inout MutableSpan<UInt8>
     ) {
         writeHead(.round, now, &writer, to: &bytes)
-        takeOut(RoundFacts(result))
+        encode(RoundFacts(result))
         streams.rounds.encode(words.list, row: 0, writer: &writer, to: &bytes)
         if result.slotsRead {
             for row in 0..<words.rowCount {
-                takeOut(result.slots[row])
+                encode(result.slots[row])
                 streams.slots.encode(words.list, row: row, writer: &writer, to: &bytes)
             }
         }
         guard result.ballotsRead else { return }
         for row in 0..<words.rowCount {
-            takeOut(result.ballots[row])
+            encode(result.ballots[row])
             streams.ballots.encode(words.list, row: row, writer: &writer, to: &bytes)
         }
     }
@@ -149,8 +149,8 @@ public struct FlightEncoder: Sendable {
         to bytes: inout MutableSpan<UInt8>
     ) {
         writeHead(.persisted, now, &writer, to: &bytes)
-        takeOut(record)
-        words.takeOut(succeeded ? 1 : 0)
+        encode(record)
+        words.encode(succeeded ? 1 : 0)
         writeWords(&writer, to: &bytes)
     }
 
@@ -162,7 +162,7 @@ public struct FlightEncoder: Sendable {
         to bytes: inout MutableSpan<UInt8>
     ) {
         writeHead(.watchdog, now, &writer, to: &bytes)
-        takeOut(outcome)
+        encode(outcome)
         writeWords(&writer, to: &bytes)
     }
 
@@ -174,7 +174,7 @@ public struct FlightEncoder: Sendable {
         to bytes: inout MutableSpan<UInt8>
     ) {
         writeHead(.request, now, &writer, to: &bytes)
-        takeOut(request)
+        encode(request)
         writeWords(&writer, to: &bytes)
     }
 
@@ -202,9 +202,9 @@ public struct FlightEncoder: Sendable {
         last = now
     }
 
-    private mutating func takeOut<Value: StateCodable>(_ value: Value) {
+    private mutating func encode<Value: StateCodable>(_ value: Value) {
         words.beginTakingOut()
-        words.takeOut(value)
+        words.encode(value)
     }
 
     private func writeWords(_ writer: inout ByteWriter, to bytes: inout MutableSpan<UInt8>) {

@@ -46,7 +46,7 @@ public struct FlightPlayer: ~Copyable {
     public mutating func next(in bytes: Span<UInt8>) throws(FlightDamage) -> PlayedStep? {
         guard let entry = try decoder.next(in: bytes) else { return nil }
         orders.removeAll()
-        let answer = engine.take(entry.step, now: entry.now, scratch: scratch, into: &orders)
+        let answer = engine.decode(entry.step, now: entry.now, scratch: scratch, into: &orders)
         return PlayedStep(entry: entry, verdict: judge(entry.orders), answer: answer)
     }
 

@@ -63,7 +63,7 @@ extension Engine {
     ///
     /// `scratch` has room for the pool's rows.
     @discardableResult
-    public mutating func take(
+    public mutating func decode(
         _ step: FlightStep,
         now: MonotonicInstant,
         scratch: RoundResult,

@@ -11,7 +11,7 @@ struct FlightStreams: Sendable {
         let host = HostIndex(0)
         func width<Value: StateCodable>(_ value: Value) -> Int {
             var words = StateCoder(rowCount: rowCount)
-            words.takeOut(value)
+            words.encode(value)
             return words.list.count
         }
         heartbeats = WordStreams(

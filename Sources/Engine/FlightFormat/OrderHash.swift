@@ -3,7 +3,7 @@ import PoolModel
 
 /// A hash of one step's orders; equal hashes mean that two engines made the same decision.
 ///
-/// The value is the `StateCoder.hash` of the words of `Orders.takeOut(in:)`.
+/// The value is the `StateCoder.hash` of the words of `Orders.encode(in:)`.
 public struct OrderHash: Sendable {
     private var words: StateCoder
 
@@ -13,7 +13,7 @@ public struct OrderHash: Sendable {
     /// The hash of `orders`.
     public mutating func of(_ orders: Orders) -> UInt64 {
         words.beginHashing()
-        orders.takeOut(in: &words)
+        orders.encode(in: &words)
         return words.hash
     }
 }

@@ -34,7 +34,7 @@ struct WordStreams: Sendable {
         WordDelta.encode(words, writer: &writer, to: &bytes) { index, _ in
             last[start + index] &+ move[start + index]
         }
-        follow(words, start: start)
+        advance(words, start: start)
     }
 
     /// Reads a row's next record into `words`, which has `width` words; false if the bytes are invalid.
@@ -49,11 +49,11 @@ struct WordStreams: Sendable {
             last[start + index] &+ move[start + index]
         }
         guard isWhole else { return false }
-        follow(words, start: start)
+        advance(words, start: start)
         return true
     }
 
-    private mutating func follow(_ words: [UInt64], start: Int) {
+    private mutating func advance(_ words: [UInt64], start: Int) {
         for index in 0..<width {
             move[start + index] = words[index] &- last[start + index]
             last[start + index] = words[index]

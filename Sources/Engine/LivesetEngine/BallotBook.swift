@@ -37,11 +37,11 @@ struct BallotBook: BitwiseCopyable {
             (isCertain, isLost) = (true, true)
             return wasWrittenHere ? (reading.newest.sequence, record.sequence) : nil
         }
-        take(reading)
+        apply(reading)
         return nil
     }
 
-    private mutating func take(_ reading: BallotReading) {
+    private mutating func apply(_ reading: BallotReading) {
         guard !isCertain || reading.newest.isNewer(than: record) else { return }
         if record.sequence > 0 && reading.newest.isNewer(than: record) { reached.insert(.view3OwnNewest) }
         record = reading.newest

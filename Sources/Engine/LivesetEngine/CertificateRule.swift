@@ -22,7 +22,7 @@ struct DepartureBook: Sendable {
     }
 
     /// Records what the slot of `other` states about `removed`; only the first such slot counts.
-    mutating func note(
+    mutating func record(
         _ other: HostIndex,
         _ record: PeerRecord,
         removed: HostIndex,

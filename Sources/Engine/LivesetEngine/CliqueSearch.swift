@@ -50,7 +50,7 @@ struct CliqueSearch {
         -> PartitionScore
     {
         var search = CliqueSearch(hosts: hosts, master: master)
-        search.takeGreedy(candidates)
+        search.searchGreedily(candidates)
         search.extend(HostSet(), with: candidates)
         return search.best
     }
@@ -72,7 +72,7 @@ struct CliqueSearch {
     }
 
     /// The fallback: from each host as seed, add the rest in row order while they are connected.
-    private mutating func takeGreedy(_ candidates: HostSet) {
+    private mutating func searchGreedily(_ candidates: HostSet) {
         for seed in candidates {
             var clique = HostSet(seed)
             var open = candidates.intersection(hosts[seed].connected)

@@ -71,12 +71,12 @@ package struct CoreDeciders {
         guard !rule.hasEnded(at: now) else { return }
         let members = HostSet(first: 3)
         switch proof {
-        case .round: rule.takeRound(issuedAt: issue, grace: timing.grace)
-        case .grant: rule.takeGrant(issuedAt: issue, grace: timing.grace)
+        case .round: rule.applyRound(issuedAt: issue, grace: timing.grace)
+        case .grant: rule.applyGrant(issuedAt: issue, grace: timing.grace)
         case .allLost:
             peers[CoreDeciders.voucher.row].newestAllLost = issue
             let others = members.without(CoreDeciders.victim)
-            rule.takeMajority(
+            rule.applyMajority(
                 peers: peers,
                 others: others,
                 limit: majorityLease,
@@ -147,7 +147,7 @@ package struct CoreDeciders {
         reading.fingerprint = voucher.sequence
         put(voucher, into: &reading.slot)
         _ = peers[CoreDeciders.voucher.row].observe(reading, at: now, timing)
-        if memory.removalLearntAt != nil { note() }
+        if memory.removalLearntAt != nil { record() }
         save(into: &memory)
     }
 
@@ -156,7 +156,7 @@ package struct CoreDeciders {
         memory.removalLearntAt = now
         load(memory)
         departures.forget(CoreDeciders.victim)
-        note()
+        record()
         save(into: &memory)
     }
 
@@ -209,8 +209,8 @@ package struct CoreDeciders {
         return CertificateRule.isProven(evidence: evidence, bound: bound, readIssuedAt: readIssuedAt)
     }
 
-    private mutating func note() {
-        departures.note(
+    private mutating func record() {
+        departures.record(
             CoreDeciders.voucher,
             peers[CoreDeciders.voucher.row],
             removed: CoreDeciders.victim,

@@ -5,7 +5,7 @@ extension Engine {
     /// Processes a read of all ballot blocks: this host's newest record, and every decided view.
     mutating func readBallots(_ result: RoundResult, now: MonotonicInstant, into orders: inout Orders) {
         if let lost = book.read(result.ballots[own.row], mutation) {
-            noteWentBack(found: lost.found, expected: lost.expected, now: now, into: &orders)
+            recordWentBack(found: lost.found, expected: lost.expected, now: now, into: &orders)
         }
         // Remember the view in each block. A silent host may have lived in a view that this run has missed.
         for row in result.ballots.indices where majority.lacks(result.ballots[row].newest.decided.epoch) {
@@ -26,8 +26,8 @@ extension Engine {
         round.stage = .idle
         // A host that disarms still finishes its ballot. Otherwise its rounds would repeat without a pause.
         guard round.isQuarantineOver, round.hasSurveyed,
-            life == .member || life == .joining || life == .disabled
-                || life == .unguarded && proposer.isWriting
+            lifecycle == .member || lifecycle == .joining || lifecycle == .disabled
+                || lifecycle == .unguarded && proposer.isWriting
         else {
             return nil
         }
@@ -39,7 +39,7 @@ extension Engine {
         // Every member keeps the adopted view in its own block ([VIEW-2], [VIEW-6]). Each run also writes the
         // block once, because the former run's key may be retired soon (decision 0031).
         let isBehind = adopted.epoch > book.record.decided.epoch
-        guard book.isLost || life != .joining && (isBehind || !book.isSigned) else { return nil }
+        guard book.isLost || lifecycle != .joining && (isBehind || !book.isSigned) else { return nil }
         mark(isBehind ? .view2CaughtUp : .view2SignedAnew)
         var record = book.record
         if isBehind { record.decided = adopted }
@@ -126,7 +126,7 @@ extension Engine {
                 if mutation.adoptedUnpublished { learn(proposer.value, now: now, into: &orders) }
             } else if let value = accepted ?? wantedView(now: now)?.view, value.epoch == proposer.instance {
                 mark(accepted == nil ? .view1OwnValue : .view1Accepted)
-                noteProposal(value)
+                recordProposal(value)
                 proposer.startPhase2(value)
             } else {
                 mark(.view1RequestGone)

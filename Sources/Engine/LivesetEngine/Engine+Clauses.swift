@@ -18,7 +18,7 @@ extension Engine {
     /// Marks the clauses behind a proposed view.
     mutating func markProposal(_ desire: Desire, now: MonotonicInstant) {
         if desire.staying.rank(of: own) > 0 { mark(.view1Turn) }
-        let isForming = life == .joining
+        let isForming = lifecycle == .joining
         if isForming { markForming(desire.view) } else { markChange(desire.view, now: now) }
     }
 
@@ -154,7 +154,7 @@ extension Engine {
         markLife(life, of: host)
         if life.number < peers[row].newest.number {
             mark(.inc1OldSlot)
-            takeOldLife(life, of: host)
+            handleOldLife(life, of: host)
         }
         let isSameRun = life.number == peers[row].slot.incarnation.number
         if isSameRun && reading.slot.sequence < peers[row].slot.sequence { mark(.dead1WentBack) }
@@ -172,9 +172,9 @@ extension Engine {
 
     /// Marks why a heartbeat carries no promise or asks for no grant.
     mutating func markPromises(isOld: Bool, now: MonotonicInstant) {
-        guard life == .member || life == .disabled else { return }
+        guard lifecycle == .member || lifecycle == .disabled else { return }
         if proposer.isDecidedUnpublished { mark(.view2aSilent) }
         if !round.isQuarantineOver { mark(.view3NoPromise) }
-        if isOld, life == .member, settings.onStorageLoss == .fence { mark(.leaseMFencePolicy) }
+        if isOld, lifecycle == .member, settings.onStorageLoss == .fence { mark(.leaseMFencePolicy) }
     }
 }

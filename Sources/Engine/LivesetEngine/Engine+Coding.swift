@@ -29,7 +29,7 @@ extension Engine {
 
     private mutating func codeHost(in coder: inout StateCoder) {
         coder.code(&timing)
-        coder.code(&life)
+        coder.code(&lifecycle)
         coder.code(&incarnation)
         coder.code(&isLeaving)
         coder.code(&hasGuests)

@@ -50,8 +50,9 @@ extension Engine {
         configuration == 0 || id == known.configuration && !known.entries[host].isVacant
     }
 
-    mutating func takeChange(_ wanted: ConfigurationChange) -> RequestAnswer {
-        let isFit = known.state == .disabled ? life == .joining || isWaitingToComeBack : life == .member
+    mutating func handleChange(_ wanted: ConfigurationChange) -> RequestAnswer {
+        let isFit =
+            known.state == .disabled ? lifecycle == .joining || isWaitingToComeBack : lifecycle == .member
         guard configuration != 0, isFit, known.state != .enabling, wanted.basis == known.epoch else {
             return .wrongPhase
         }

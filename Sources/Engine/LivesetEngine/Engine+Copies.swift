@@ -21,7 +21,7 @@ extension Engine {
     /// The larger side of a divided pool continues once the smaller side reports that it lost its storage. No
     /// other host continues, because each side could decide against the other.
     mutating func judgeCopies(now: MonotonicInstant) {
-        let view = life == .member ? adopted : known
+        let view = lifecycle == .member ? adopted : known
         let isMember = view.includes(own, incarnation.number)
         let all = view.members.isEmpty ? configuredHosts : view.members
         var side = all.contains(own) ? 1 : 0
@@ -64,7 +64,7 @@ extension Engine {
             guard found.sequence < round.acknowledgedSlot,
                 !round.history.mayLand(age: age, repeats: settings.pathMayRepeatWrites)
             else { return }
-            return noteWentBack(
+            return recordWentBack(
                 found: found.sequence,
                 expected: round.acknowledgedSlot,
                 now: now,
@@ -77,7 +77,7 @@ extension Engine {
             found.incarnation.number < incarnation.number
             || found.incarnation.number == incarnation.number && found.incarnation.boot == incarnation.boot
         if isFormer {
-            noteWentBack(found: found.sequence, expected: round.acknowledgedSlot, now: now, into: &orders)
+            recordWentBack(found: found.sequence, expected: round.acknowledgedSlot, now: now, into: &orders)
         } else if reported.otherWriter != found.incarnation.nonce {
             reported.otherWriter = found.incarnation.nonce
             orders.append(.announce(.readBackMismatch(.otherWriter(found.incarnation))))
@@ -85,7 +85,7 @@ extension Engine {
     }
 
     /// Reports a statefile rollback and schedules a rewrite of this host's newest ballot record.
-    mutating func noteWentBack(
+    mutating func recordWentBack(
         found: UInt64,
         expected: UInt64,
         now: MonotonicInstant,

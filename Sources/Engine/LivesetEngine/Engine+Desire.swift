@@ -17,7 +17,7 @@ struct Desire: BitwiseCopyable {
 extension Engine {
     /// Proposes a view if a change is needed and it is this host's turn.
     mutating func evaluate(now: MonotonicInstant, into orders: inout Orders) {
-        guard life == .member else { return }
+        guard lifecycle == .member else { return }
         guard canDecide(now: now) else {
             if !round.isQuarantineOver { mark(.view3Quarantine) }
             if lease.ground == .allLost && !isStorageLive(at: now) { mark(.fault5Waits) }
@@ -46,7 +46,7 @@ extension Engine {
 
     /// The view that this host would propose now; used between the phases of a ballot.
     mutating func wantedView(now: MonotonicInstant) -> Desire? {
-        switch life {
+        switch lifecycle {
         case .joining, .disabled: formingView(now: now)
         case .member: desiredView(judgePartition(now: now), now: now)
         case .surveying, .numbering, .holding, .arming, .renouncing, .resuming, .departing, .gone, .unguarded,

@@ -12,7 +12,7 @@ extension Engine {
         now: MonotonicInstant,
         into orders: inout Orders
     ) {
-        guard life != .fencing, life != .gone else { return }
+        guard lifecycle != .fencing, lifecycle != .gone else { return }
         var heard = HostSet()
         for host in others where peers[host.row].isHeard(at: now, timing) { heard.insert(host) }
         var lastGrant = MonotonicInstant.distantPast
@@ -26,7 +26,7 @@ extension Engine {
             members: members
         )
         markFence(reason)
-        life = .fencing
+        lifecycle = .fencing
         fence = FenceProgress(reason: reason, startedAt: now, isShutdown: isShutdown)
         lastFence = reason
         lastWords = composeLastWords(reason, figures, now: now)
@@ -53,13 +53,13 @@ extension Engine {
         fence = FenceProgress(reason: reason, startedAt: now, isWithdrawal: true)
         orders.append(.announce(.withdrawing(reason)))
         guard mutation.withdrawalUnrecorded else { return beginDeparture(into: &orders) }
-        life = .departing
+        lifecycle = .departing
         spentPersisted(true, now: now, into: &orders)
     }
 
     /// The answer to `selfFence`: every guest is proved stopped, or that could not be proved.
     public mutating func guestsStopped(proven: Bool, now: MonotonicInstant, into orders: inout Orders) {
-        if life == .fencing {
+        if lifecycle == .fencing {
             if proven {
                 hasGuests = false
                 fence.isSpendPending = true
@@ -77,7 +77,7 @@ extension Engine {
     /// Handles the result of recording the number as spent; on success the tombstone may be issued.
     mutating func spentPersisted(_ succeeded: Bool, now: MonotonicInstant, into orders: inout Orders) {
         mark(succeeded ? .inc1Spent : .inc1SpentFailed)
-        switch life {
+        switch lifecycle {
         case .fencing:
             // Ignore the record of a leave that a guest start interrupted. It does not prove that guests
             // stopped.
@@ -99,7 +99,11 @@ extension Engine {
             round.isWanted = true
         case .renouncing:
             if succeeded {
-                if watch.metOther { beginSurvey() } else { take(incarnation.number.next, into: &orders) }
+                if watch.metOther {
+                    beginSurvey()
+                } else {
+                    adoptNumber(incarnation.number.next, into: &orders)
+                }
                 nextArmingAt = now + max(.seconds(10), timing.grace)
             } else {
                 renounce(into: &orders)
@@ -114,10 +118,10 @@ extension Engine {
     }
 
     /// Fires or disarms if the slot that just reached the medium permits it.
-    mutating func noteTombstoneWritten(now: MonotonicInstant, into orders: inout Orders) {
+    mutating func recordTombstoneWritten(now: MonotonicInstant, into orders: inout Orders) {
         guard let slot = round.slot else { return }
         if slot.phase == .unguarded { fence.isUnguardedWritten = true }
-        switch life {
+        switch lifecycle {
         case .fencing:
             guard slot.phase == .fenced else { return }
             mark(.dead2Written)
@@ -148,7 +152,7 @@ extension Engine {
 
     /// Without storage, sends the tombstone in a few heartbeats and then resets the host.
     mutating func advanceFence(now: MonotonicInstant, into orders: inout Orders) {
-        guard life == .fencing, fence.isSpent, !fence.hasFired else { return }
+        guard lifecycle == .fencing, fence.isSpent, !fence.hasFired else { return }
         guard !isStorageLive(at: now) || now - fence.startedAt > timing.tombstoneWait else { return }
         guard fence.tombstonesSent >= 3 else { return wantsHeartbeat = true }
         mark(.dead2Sent)
@@ -157,7 +161,7 @@ extension Engine {
 
     /// Starts leaving after a view without this host was decided at its request.
     mutating func beginDeparture(into orders: inout Orders) {
-        life = .departing
+        lifecycle = .departing
         spend(into: &orders)
     }
 
@@ -178,7 +182,7 @@ extension Engine {
     /// The last member does not wait for a view ([LEAVE-1]). A disabled host without guests spends its number
     /// once every member has shown the view or the certainly-dead time D has passed ([LEAVE-2]).
     mutating func advanceDeparture(now: MonotonicInstant, into orders: inout Orders) {
-        switch life {
+        switch lifecycle {
         case .member:
             if isLeaving && members.count == 1 && !hasGuests && isStorageLive(at: now) {
                 mark(.leave1Last)
@@ -188,7 +192,7 @@ extension Engine {
             spend(into: &orders)
         case .disabled:
             if adopted.state == .enabling || known.state != .disabled {
-                return followEnabled(now: now, into: &orders)
+                return handleEnabled(now: now, into: &orders)
             }
             guard !hasGuestsOfItsNumber else { return }
             var behind = false
@@ -211,7 +215,7 @@ extension Engine {
     ///
     /// The host spends its number, so that nobody waits for it, and rejoins under a new one. If the pool was
     /// disabled meanwhile, it first waits for a request to enable it.
-    private mutating func followEnabled(now: MonotonicInstant, into orders: inout Orders) {
+    private mutating func handleEnabled(now: MonotonicInstant, into orders: inout Orders) {
         guard !hasGuestsOfItsNumber else { return }
         mark(.join3LeftBehind)
         spend(into: &orders)
@@ -252,7 +256,7 @@ extension Engine {
         mark(.join3Back)
         forgetMembership()
         isReturning = true
-        life = .member
+        lifecycle = .member
         adopt(known, now: now, into: &orders)
     }
 

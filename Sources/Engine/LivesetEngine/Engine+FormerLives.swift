@@ -32,7 +32,7 @@ extension Engine {
         if mutation.sequenceContinued { round.slotSequence = former.sequence + 1000 }
         lastFence = former.lastFence
         lastWords = former.lastWords
-        guard life == .surveying else { return round.isWanted = true }
+        guard lifecycle == .surveying else { return round.isWanted = true }
         let isMember = former.phase == .member || former.phase == .leaving
         if mutation.neverAdoptedBySlot, former.incarnation.boot == start.boot, isMember {
             return resume(former.incarnation.number, into: &orders)
@@ -62,7 +62,7 @@ extension Engine {
         judgeFormerEnd(now: now, into: &orders)
         isPlaceProved = !(standing.mayBeElsewhere || hasLeaptSinceLastView) || isFormerLifeCleared
         replaced = reading.verdict == .valid ? SlotMark(reading.slot) : nil
-        take(numberAbove(newest, former, reading.verdict), into: &orders)
+        adoptNumber(numberAbove(newest, former, reading.verdict), into: &orders)
         watch.endedAt = now
     }
 
@@ -244,7 +244,8 @@ extension Engine {
             if !watch.isAlone { (watch.isAlone, round.isWanted) = (true, true) }
             return
         }
-        guard life == .joining || life == .holding || life == .arming, other.boot != start.boot else {
+        guard lifecycle == .joining || lifecycle == .holding || lifecycle == .arming, other.boot != start.boot
+        else {
             return
         }
         // Ignore the slot that this run already watched until its life was over.
@@ -267,20 +268,20 @@ extension Engine {
         mark(.inc2Twin)
         proposer.finish()
         watch.restart(at: now, after: other)
-        if life == .joining { return beginSurvey() }
+        if lifecycle == .joining { return beginSurvey() }
         renounce(into: &orders)
     }
 
     /// Reads the statefile without writing to it, until a number may be taken.
     mutating func beginSurvey() {
-        life = .surveying
+        lifecycle = .surveying
         incarnation.number = .none
         round.isWanted = true
     }
 
     /// The other life that keeps this run from taking a number.
     func livingTwin(at now: MonotonicInstant) -> OtherLife? {
-        life == .surveying ? watch.living(at: now, for: settings.largestD) : nil
+        lifecycle == .surveying ? watch.living(at: now, for: settings.largestD) : nil
     }
 }
 

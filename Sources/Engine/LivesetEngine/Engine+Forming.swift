@@ -15,7 +15,8 @@ extension Engine {
     ///
     /// Such a host runs VMs without a watchdog in a pool that is not enabled yet.
     var isWaitingToComeBack: Bool {
-        life == .disabled && hasGuests && !fence.isSpent && !fence.isSpendPending && known.state != .active
+        lifecycle == .disabled && hasGuests && !fence.isSpent && !fence.isSpendPending
+            && known.state != .active
             && known.epoch == adopted.epoch
     }
 
@@ -42,11 +43,11 @@ extension Engine {
 
     /// Lets a host that waits for admission propose the next view itself, if it may.
     mutating func considerForming(now: MonotonicInstant, into orders: inout Orders) {
-        followKnown(now: now, into: &orders)
-        guard life == .joining || isWaitingToComeBack else { return }
+        applyKnownView(now: now, into: &orders)
+        guard lifecycle == .joining || isWaitingToComeBack else { return }
         guard canDecide(now: now), !isHeldOut else { return }
         // If a view already admits this number, only the watchdog is missing. No new view is needed.
-        let isLetIn = life == .joining && known.includes(own, incarnation.number)
+        let isLetIn = lifecycle == .joining && known.includes(own, incarnation.number)
         guard !isLetIn, now >= nextArmingAt else { return }
         guard proposer.stage == .idle || proposer.stage == .flagging else { return }
         certifyForForming(now: now, into: &orders)

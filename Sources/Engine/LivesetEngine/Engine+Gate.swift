@@ -56,20 +56,20 @@ extension Engine {
 
     /// Whether peers may rely on this host's gate, so that it must stay in place.
     var mayBeGated: Bool {
-        switch life {
+        switch lifecycle {
         // Until a good round follows the quarantine, a ballot of the former run may still mark this host.
         case .member:
             gate.proof == .holds || adopted.entries[own].isGated || isMarkInDoubt
                 || !round.hadGoodAfterQuarantine
-        case .resuming, .fencing, .departing: watchdog != .closed || life == .resuming
+        case .resuming, .fencing, .departing: watchdog != .closed || lifecycle == .resuming
         case .surveying, .numbering, .joining, .holding, .arming, .renouncing, .gone, .disabled, .unguarded:
             false
         }
     }
 
     /// Remembers that phase 2 of a ballot begins with `view`.
-    mutating func noteProposal(_ view: View) {
-        if life == .member, changesMark(view) { gate.changeIn = view.epoch }
+    mutating func recordProposal(_ view: View) {
+        if lifecycle == .member, changesMark(view) { gate.changeIn = view.epoch }
     }
 
     /// Sets or clears this host's gated mark in `view`, and returns whether that is a reason to propose the
@@ -106,7 +106,7 @@ extension Engine {
 
     /// Whether this host waits behind its gate when it has no lease, instead of resetting.
     func mayIsolate(at now: MonotonicInstant) -> Bool {
-        guard gate.proof == .holds, life == .member, adopted.state == .active, watchdog.isOpen,
+        guard gate.proof == .holds, lifecycle == .member, adopted.state == .active, watchdog.isOpen,
             adopted.entries[own].isGated && !isMarkInDoubt || mutation.isolatedUnmarked,
             round.hadGoodAfterQuarantine, !fence.isUnguarding, !givesWayToStorage(at: now)
         else { return false }
@@ -140,7 +140,7 @@ extension Engine {
     }
 
     /// Ends the wait if a proof has given a lease again.
-    mutating func noteReturn(now: MonotonicInstant, into orders: inout Orders) {
+    mutating func recordReturn(now: MonotonicInstant, into orders: inout Orders) {
         guard let since = gate.isolatedSince.take() else { return }
         mark(lease.ground == .storage ? .gate3ByStorage : .gate3ByPromise)
         (gate.cutOffAt, gate.returnedAt, wantsHeartbeat) = (since - timing.grace, now, true)

@@ -13,22 +13,22 @@ extension Engine {
         markLife(heartbeat.incarnation, of: host)
         guard peers[host.row].meet(heartbeat.incarnation) else {
             mark(.inc1OldLife)
-            peers[host.row].noteOlder(heartbeat.incarnation, at: now, mutation)
-            return takeOldLife(heartbeat.incarnation, of: host)
+            peers[host.row].recordOlder(heartbeat.incarnation, at: now, mutation)
+            return handleOldLife(heartbeat.incarnation, of: host)
         }
         if heartbeat.incarnation.nonce == peers[host.row].newest.nonce
             && heartbeat.sequence <= peers[host.row].lastSequence
         {
             return
         }
-        takeState(of: heartbeat, now: now)
-        takeEcho(of: heartbeat, now: now, into: &orders)
+        applyState(of: heartbeat, now: now)
+        applyEcho(of: heartbeat, now: now, into: &orders)
         if heartbeat.phase.isTombstone && peers[host.row].tombstone != heartbeat.incarnation {
             mark(.dead2Heard)
             peers[host.row].tombstone = heartbeat.incarnation
             round.isWanted = true
         }
-        let entry = life.isBound ? adopted.entries[host] : known.entries[host]
+        let entry = lifecycle.isBound ? adopted.entries[host] : known.entries[host]
         if entry.standing != .absent { certifyAtOnce(host, entry, now: now, into: &orders) }
         if let view = heartbeat.view {
             if view.epoch > known.epoch { mark(.view4Learnt) }
@@ -38,7 +38,7 @@ extension Engine {
         conclude(now: now, into: &orders)
     }
 
-    private mutating func takeState(of heartbeat: Heartbeat, now: MonotonicInstant) {
+    private mutating func applyState(of heartbeat: Heartbeat, now: MonotonicInstant) {
         let row = heartbeat.sender.row
         // Keep the earlier start of the peer's isolation only if the peer was heard all the time.
         let since = peers[row].isHeard(at: now, timing) ? peers[row].isolatedSince : nil
@@ -54,14 +54,14 @@ extension Engine {
         peers[row].copy.hear(heartbeat)
         if heartbeat.phase.isTombstone { peers[heartbeat.sender.row].gaveNotice = false }
         peers[row].largestD = max(peers[row].largestD, heartbeat.certainlyDead)
-        if heartbeat.phase == .unguarded { peers[row].noteUnguarded(heartbeat.incarnation.number, at: now) }
+        if heartbeat.phase == .unguarded { peers[row].recordUnguarded(heartbeat.incarnation.number, at: now) }
         // Answer a grant request at once instead of at the next interval. Only a host with fresh rounds does
         // this, so two hosts that both need grants never answer each other endlessly.
         let isFresh = round.lastGood != .distantPast && now - round.lastGood <= timing.freshRoundAge
         if heartbeat.wantsGrant && heartbeat.isRoundOld && isFresh { wantsHeartbeat = true }
     }
 
-    private mutating func takeEcho(
+    private mutating func applyEcho(
         of heartbeat: Heartbeat,
         now: MonotonicInstant,
         into orders: inout Orders
@@ -73,16 +73,16 @@ extension Engine {
             mark(.inc1OtherRun)
             heardAs = max(heardAs, echo.number)
             // Give this number up, because a peer that knows a higher number ignores it.
-            if life == .joining && echo.number > incarnation.number {
+            if lifecycle == .joining && echo.number > incarnation.number {
                 stepBack(now: now, after: nil, into: &orders)
             }
             return
         }
         guard var issue = sends.issueTime(of: echo.sequence) else { return }
-        if heartbeat.isGoing { takeNotice(of: heartbeat.sender) }
-        followUnguarded(heartbeat, echoing: issue)
+        if heartbeat.isGoing { recordNotice(of: heartbeat.sender) }
+        handleUnguardedEcho(heartbeat, echoing: issue)
         if mutation.grantDatedAtReceipt { issue = now }
-        guard life == .member else { return }
+        guard lifecycle == .member else { return }
         let isLoose = mutation.grantAcrossEpochs || mutation.grantOutsideView
         guard heartbeat.epoch == adopted.epoch || isLoose else {
             if echo.kind == .grant { mark(.leaseMOtherEpoch) }
@@ -106,11 +106,11 @@ extension Engine {
     mutating func sendHeartbeatIfDue(now: MonotonicInstant, into orders: inout Orders) {
         // Send more often near the lease's end: a network that returns then can still bring a grant.
         let isUrgent =
-            life == .member && lease.hasStarted && lease.until - now < timing.shortLease
+            lifecycle == .member && lease.hasStarted && lease.until - now < timing.shortLease
             && now - lease.until < timing.grace
         let pause = isUrgent ? timing.tickInterval / 2 : timing.heartbeatInterval
         guard now >= nextHeartbeatAt - timing.heartbeatInterval + pause || wantsHeartbeat else { return }
-        switch life {
+        switch lifecycle {
         case .surveying, .numbering: return
         case .gone: if fence.tombstonesSent >= 3 { return }
         case .joining, .holding, .arming, .renouncing, .resuming, .member, .departing, .disabled, .unguarded,
@@ -142,11 +142,11 @@ extension Engine {
         let isOld = round.lastGood == .distantPast || now - round.lastGood > timing.freshRoundAge
         heartbeat.isRoundOld = isOld
         heartbeat.isStorageLost = !isStorageLive(at: now)
-        heartbeat.wantsGrant = isOld && life == .member && settings.onStorageLoss == .stay
+        heartbeat.wantsGrant = isOld && lifecycle == .member && settings.onStorageLoss == .stay
         heartbeat.netOK = health.isPublishedOK
         heartbeat.hold = partition.isHolding
         heartbeat.isGoing = isGoing
-        heartbeat.isIsolated = life == .member && gate.isolatedSince != nil
+        heartbeat.isIsolated = lifecycle == .member && gate.isolatedSince != nil
         heartbeat.mayForgetUnguarded = mayForgetUnguarded
         let isOfThisNumber = round.acknowledgedNumber == incarnation.number
         heartbeat.acknowledgedSlot = isOfThisNumber ? round.acknowledgedSlot : 0
@@ -162,11 +162,12 @@ extension Engine {
             }
         }
         // Attach the adopted view only while a peer is behind ([VIEW-4]).
-        let hasAdopted = life == .member || life == .disabled || life == .fencing || life == .unguarded
+        let hasAdopted =
+            lifecycle == .member || lifecycle == .disabled || lifecycle == .fencing || lifecycle == .unguarded
         heartbeat.view = nil
         guard someoneIsBehind && hasAdopted else { return }
         heartbeat.view = adopted
-        mark(life == .disabled ? .leave2Reports : .view4Reported)
+        mark(lifecycle == .disabled ? .leave2Reports : .view4Reported)
     }
 
     private mutating func echo(for host: HostIndex, giver: GrantRule.Giver, now: MonotonicInstant) -> Echo {
@@ -203,7 +204,7 @@ extension Engine {
         let isBound =
             isStorageLive(at: now) ? proposer.isDecidedUnpublished : isUnpublishedAdmission && !isLoose
         return GrantRule.Giver(
-            isMember: life == .member || life == .disabled || life == .unguarded,
+            isMember: lifecycle == .member || lifecycle == .disabled || lifecycle == .unguarded,
             isStorageLive: isStorageLive(at: now),
             hasNewestView: known.epoch == adopted.epoch && !isBound,
             isQuarantineOver: round.isQuarantineOver,

@@ -20,7 +20,7 @@ extension Engine {
     /// Ends the hold-out when no member has been alive for the certainly-dead time D, because the pool then
     /// has no better host.
     mutating func reconsiderHoldOut(now: MonotonicInstant, into orders: inout Orders) {
-        guard life == .joining, isHeldOut, isStorageLive(at: now), known.state != .disabled,
+        guard lifecycle == .joining, isHeldOut, isStorageLive(at: now), known.state != .disabled,
             !isAnyMemberAlive(now: now)
         else {
             aloneSince = nil

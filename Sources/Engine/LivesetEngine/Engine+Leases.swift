@@ -4,7 +4,7 @@ import PoolModel
 extension Engine {
     /// Extends the lease as far as the current proofs allow, and passes any extension to the fence loop.
     mutating func settleLease(now: MonotonicInstant, into orders: inout Orders) {
-        guard life == .member, adopted.state != .disabled else { return }
+        guard lifecycle == .member, adopted.state != .disabled else { return }
         // Only a gated host gets a lease after its last lease has ended ([GATE-3]).
         if lease.hasEnded(at: now), !staysIsolated(now: now, into: &orders) {
             if round.lastGood != .distantPast && round.lastGood + timing.grace > now {
@@ -20,14 +20,14 @@ extension Engine {
             || (round.lastGood - round.goodSince >= timing.storageTimeout || doAllWriteHere)
                 && !isRestoring(at: now)
         if round.lastGood != .distantPast, isSteady {
-            lease.takeRound(issuedAt: round.lastGood, grace: timing.grace)
+            lease.applyRound(issuedAt: round.lastGood, grace: timing.grace)
         }
-        takePeersProofs(now: now)
+        applyPeersProofs(now: now)
         guard lease.until > now else { return }
         // Refuse a lease that ends while the gate is still kept open. A VM could start under the lease, and
         // the gate must close at the lease's end ([GATE-6]).
         guard lease.until >= gate.openUntil || mutation.leaseWithinOpening else { return lease = before }
-        noteReturn(now: now, into: &orders)
+        recordReturn(now: now, into: &orders)
         if watchdog == .closed && now >= nextArmingAt {
             // [LEASE-2]: a member's restarted daemon opens the device only while it holds a lease.
             mark(.lease2Opened)
@@ -41,7 +41,7 @@ extension Engine {
         }
     }
 
-    private mutating func takePeersProofs(now: MonotonicInstant) {
+    private mutating func applyPeersProofs(now: MonotonicInstant) {
         var granted = MonotonicInstant.distantPast
         var oldestAllLost = MonotonicInstant.distantFuture
         for host in members where host != own {
@@ -56,7 +56,7 @@ extension Engine {
             if granted != .distantPast { mark(.leaseGSmallerD) }
             return
         }
-        if settings.onStorageLoss == .stay { lease.takeGrant(issuedAt: granted, grace: timing.grace) }
+        if settings.onStorageLoss == .stay { lease.applyGrant(issuedAt: granted, grace: timing.grace) }
         // A host that may not send all-lost may not rely on it either. A view without this host may already
         // be decided, by its own ballot with an unconfirmed publication or by a former run's ballot
         // ([VIEW-2a], [LEASE-A]).
@@ -69,7 +69,7 @@ extension Engine {
             return
         }
         let isAlone = members.count == 1
-        lease.takeAllLost(
+        lease.applyAllLost(
             oldest: isAlone ? now : oldestAllLost,
             isAlone: isAlone,
             now: now,
@@ -77,7 +77,7 @@ extension Engine {
         )
         // Skip the majority lease after a fresh round, whose lease outlasts any promise.
         guard now - round.lastGood > timing.freshRoundAge, !givesWayToStorage(at: now) else { return }
-        lease.takeMajority(
+        lease.applyMajority(
             peers: peers,
             others: members.without(own),
             limit: settings.majorityLease,
@@ -104,7 +104,7 @@ extension Engine {
 
     /// Checks whether the lease has expired; the fence loop also checks this independently.
     mutating func noticeExpiry(now: MonotonicInstant, into orders: inout Orders) {
-        guard life == .member, lease.hasEnded(at: now) else { return }
+        guard lifecycle == .member, lease.hasEnded(at: now) else { return }
         if adopted.state == .enabling {
             // [JOIN-3]: a host without VMs can simply disarm. With VMs it must fence: peers count from the
             // lease end.
@@ -121,11 +121,11 @@ extension Engine {
     mutating func judgeMastership(now: MonotonicInstant, into orders: inout Orders) {
         noticeExpiry(now: now, into: &orders)
         let mayAct =
-            life == .member && mayLead(own) && adopted.state == .active && adopted.master == own
+            lifecycle == .member && mayLead(own) && adopted.state == .active && adopted.master == own
             && known.epoch == adopted.epoch && (isStorageLive(at: now) || mutation.masterWithoutStorage)
             && (book.record.decided.epoch == adopted.epoch || mutation.masterUnpublished)
             && !proposer.isDecidedUnpublished && !isRestoring(at: now) && gate.isolatedSince == nil
-        if life == .member && adopted.master == own && adopted.state == .active {
+        if lifecycle == .member && adopted.master == own && adopted.state == .active {
             if !isStorageLive(at: now) { mark(.view6NotStorageLive) }
             if book.record.decided.epoch != adopted.epoch { mark(.view6NotPublished) }
         }
@@ -150,9 +150,9 @@ extension Engine {
         (watchdog, restart, gate.isolatedSince) = (.closed, .none, nil)
         isReturning = false
         switch ground {
-        case .left: life = .gone
-        case .poolDisabled, .enablingExpired: life = .disabled
-        case .unguarded: life = .unguarded
+        case .left: lifecycle = .gone
+        case .poolDisabled, .enablingExpired: lifecycle = .disabled
+        case .unguarded: lifecycle = .unguarded
         case .neverAdopted, .withdrawn: break
         }
         wantsHeartbeat = true

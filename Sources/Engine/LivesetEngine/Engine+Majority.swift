@@ -20,7 +20,7 @@ extension Engine {
             stopped.insert(other)
             if isLastPromiseDated(of: other, to: host) || mutation.stopsUndated { dated.insert(other) }
         }
-        if mutation.majorityIgnored || mutation.formingIgnoresMajority && life != .member {
+        if mutation.majorityIgnored || mutation.formingIgnoresMajority && lifecycle != .member {
             return .distantPast
         }
         var end = MajorityRule.end(
@@ -70,7 +70,7 @@ extension Engine {
 
     /// Whether the slot of `other` has stated the age of its last promise to `host` ([DEAD-1] (c)).
     private func isLastPromiseDated(of other: HostIndex, to host: HostIndex) -> Bool {
-        life == .member && removed.contains(host) && departures.isNoted(other, removed: host)
+        lifecycle == .member && removed.contains(host) && departures.isNoted(other, removed: host)
     }
 
     /// The instant from which the certainly-dead time D counts.
@@ -107,9 +107,9 @@ extension Engine {
             record.majorityEndedAt == .distantFuture, record.unguarded != entry.number,
             settings.largestMajorityLease > .zero, isStorageLive(at: now)
         else { return nil }
-        let isForming = life == .joining && isInLastView && liveMembers(now: now).isEmpty
+        let isForming = lifecycle == .joining && isInLastView && liveMembers(now: now).isEmpty
         // Leave out the hosts that are heard: they are about to show that they have stopped promising.
-        guard isForming || life == .member && entry.standing == .removed,
+        guard isForming || lifecycle == .member && entry.standing == .removed,
             mayHaveMajority(host, without: published.heard.union(HostSet(own)))
         else { return nil }
         let start = waitStart(evidence: evidence(against: host), majorityEndedAt: .distantFuture)

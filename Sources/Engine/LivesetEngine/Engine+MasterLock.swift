@@ -4,8 +4,10 @@ import PoolModel
 //
 // A host claims the lock by naming itself in `asksMaster`. The holder releases it by naming any other row.
 extension Engine {
-    mutating func takeLockRequest(claims: Bool) -> RequestAnswer {
-        guard settings.hasMasterLock, life == .member, adopted.state == .active else { return .wrongPhase }
+    mutating func handleLockRequest(claims: Bool) -> RequestAnswer {
+        guard settings.hasMasterLock, lifecycle == .member, adopted.state == .active else {
+            return .wrongPhase
+        }
         guard adopted.master == (claims ? nil : own), let row = claims ? own : others.first else {
             return .wrongHost
         }
@@ -72,7 +74,7 @@ extension Engine {
     /// Whether no view may record a death yet, because XAPI would start the dead host's VMs on a host without
     /// storage.
     func holdsDeathsBack(at now: MonotonicInstant) -> Bool {
-        guard settings.hasMasterLock, life == .member, adopted.state == .active else { return false }
+        guard settings.hasMasterLock, lifecycle == .member, adopted.state == .active else { return false }
         let hasMemberWithoutStorage = members.without(own).contains {
             !peers[$0.row].isCertified(adopted.entries[$0].number) && lacksStorage($0, at: now)
         }
@@ -81,7 +83,7 @@ extension Engine {
     }
 
     /// Makes joins wait if `view` records a death, and a coordinator is there to see it ([XAPI-5]).
-    mutating func noteDeaths(in view: View, now: MonotonicInstant) {
+    mutating func recordDeaths(in view: View, now: MonotonicInstant) {
         guard settings.hasMasterLock else { return }
         if view.master == nil {
             joinsWaitUntil = .distantPast

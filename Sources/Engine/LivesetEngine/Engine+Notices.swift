@@ -3,12 +3,12 @@ import PoolModel
 // A notice shortens the wait for a removal. No lease and no certificate depends on a notice (decision 0151).
 extension Engine {
     /// Whether this host's slot and heartbeats give notice ([FAULT-10]).
-    var isGoing: Bool { life == .fencing && fence.reason != .removedFromView && !fence.isSpent }
+    var isGoing: Bool { lifecycle == .fencing && fence.reason != .removedFromView && !fence.isSpent }
 
     /// Records the notice of a peer's newest run, if this host's view has that life as a member.
-    mutating func takeNotice(of host: HostIndex) {
+    mutating func recordNotice(of host: HostIndex) {
         let number = peers[host.row].newest.number
-        guard life == .member, adopted.state == .active, adopted.includes(host, number) else { return }
+        guard lifecycle == .member, adopted.state == .active, adopted.includes(host, number) else { return }
         peers[host.row].gaveNotice = true
         if mutation.noticeIsProof { peers[host.row].confirmed = number }
     }

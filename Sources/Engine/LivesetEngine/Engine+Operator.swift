@@ -8,7 +8,7 @@ extension Engine {
         now: MonotonicInstant,
         into orders: inout Orders
     ) -> RequestAnswer {
-        let answer = take(request, now: now, into: &orders)
+        let answer = handle(request, now: now, into: &orders)
         // A change of the links can wait for the next regular round, which is long before any host decides on
         // it.
         if request != .linksLost(true) && request != .linksLost(false) {
@@ -19,43 +19,43 @@ extension Engine {
         return answer
     }
 
-    private mutating func take(
+    private mutating func handle(
         _ request: OperatorRequest,
         now: MonotonicInstant,
         into orders: inout Orders
     ) -> RequestAnswer {
         switch request {
-        case .fence(let host): return takeFence(host, now: now, into: &orders)
+        case .fence(let host): return handleFence(host, now: now, into: &orders)
         case .confirmOff(let host): return confirm(host, .confirmedOff)
         case .confirmRemovedOff(let host, let removedIn):
-            guard life == .member else { return .wrongPhase }
+            guard lifecycle == .member else { return .wrongPhase }
             let entry = adopted.entries[host]
             let isThatLife = entry.standing == .removed && entry.removedIn == removedIn
             return isThatLife || mutation.proofOfWrongLife ? confirm(host, .confirmedOff) : .wrongHost
         case .confirmDead(let host) where host == own:
             // [INC-2]: the operator confirms that no other life runs under this host's name.
-            guard life == .surveying || life == .joining else { return .wrongPhase }
+            guard lifecycle == .surveying || lifecycle == .joining else { return .wrongPhase }
             (isFormerLifeCleared, isPlaceProved) = (true, true)
             return .accepted
         case .confirmDead(let host): return confirm(host, .operatorConfirmed)
         case .leave:
-            guard life == .member else { return .wrongPhase }
+            guard lifecycle == .member else { return .wrongPhase }
             guard !hasGuests else { return .guestsRun }
             isLeaving = true
             return .accepted
         case .stay:
-            guard life == .member, isLeaving else { return .wrongPhase }
+            guard lifecycle == .member, isLeaving else { return .wrongPhase }
             isLeaving = false
             return .accepted
         case .moveMaster(let host):
-            guard life == .member, !settings.hasMasterLock else { return .wrongPhase }
+            guard lifecycle == .member, !settings.hasMasterLock else { return .wrongPhase }
             guard members.contains(host) else { return .wrongHost }
             requests.asksMaster = host
             return .accepted
-        case .disable: return takeDisable()
+        case .disable: return handleDisable()
         case .enable:
-            guard life == .joining || life == .disabled else {
-                return life == .member ? .accepted : .wrongPhase
+            guard lifecycle == .joining || lifecycle == .disabled else {
+                return lifecycle == .member ? .accepted : .wrongPhase
             }
             requests.asksEnable = true
             return .accepted
@@ -68,14 +68,14 @@ extension Engine {
             isHeldOut = false
             return .accepted
         case .forceForm:
-            guard life == .joining else { return .wrongPhase }
+            guard lifecycle == .joining else { return .wrongPhase }
             // The operator's confirmation applies only to this view, not to later ones.
             formsByForceAfter = known.epoch
             return .accepted
         case .claimMaster, .releaseMaster:
-            return takeLockRequest(claims: request == .claimMaster)
+            return handleLockRequest(claims: request == .claimMaster)
         case .viewShown(let epoch): if epoch == adopted.epoch { joinsWaitUntil = .distantPast }
-        case .configure(let change): return takeChange(change)
+        case .configure(let change): return handleChange(change)
         case .configured(let id): configuration = id
         case .giveUp: return stop(.crashLoop, now: now, into: &orders)
         case .fenceForToolstack: return stop(.toolstackFailed, now: now, into: &orders)
@@ -96,26 +96,28 @@ extension Engine {
         now: MonotonicInstant,
         into orders: inout Orders
     ) -> RequestAnswer {
-        guard life == .member || life == .resuming else { return .wrongPhase }
+        guard lifecycle == .member || lifecycle == .resuming else { return .wrongPhase }
         beginFence(reason, isShutdown: isShutdown, now: now, into: &orders)
         return .accepted
     }
 
-    private mutating func takeDisable() -> RequestAnswer {
+    private mutating func handleDisable() -> RequestAnswer {
         // Cancel an enable request that has not started yet (decision 0071).
         let wasAsked = requests.asksEnable
         requests.asksEnable = false
-        guard life == .member else { return life == .disabled || wasAsked ? .accepted : .wrongPhase }
+        guard lifecycle == .member else {
+            return lifecycle == .disabled || wasAsked ? .accepted : .wrongPhase
+        }
         requests.asksDisable = true
         return .accepted
     }
 
-    private mutating func takeFence(
+    private mutating func handleFence(
         _ host: HostIndex,
         now: MonotonicInstant,
         into orders: inout Orders
     ) -> RequestAnswer {
-        guard life == .member else { return .wrongPhase }
+        guard lifecycle == .member else { return .wrongPhase }
         guard host != own else {
             beginFence(.operatorRequest, now: now, into: &orders)
             return .accepted
@@ -127,7 +129,7 @@ extension Engine {
 
     /// Records a confirmation for the incarnation that the newest view names ([DEAD-4], [DEAD-5]).
     private mutating func confirm(_ host: HostIndex, _ clause: CertificateClause) -> RequestAnswer {
-        let view = life == .member ? adopted : known
+        let view = lifecycle == .member ? adopted : known
         guard host != own, host.row < settings.hostCount, view.entries[host].standing != .absent else {
             return .wrongHost
         }
@@ -138,7 +140,7 @@ extension Engine {
 
     private mutating func emergencyDisable(now: MonotonicInstant, into orders: inout Orders) -> RequestAnswer
     {
-        switch life {
+        switch lifecycle {
         case .member where gate.isolatedSince != nil:
             // Refuse: the host's VMs may run elsewhere by now, and a disarmed host has no gate.
             return .wrongPhase

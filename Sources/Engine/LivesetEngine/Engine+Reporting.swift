@@ -21,7 +21,7 @@ extension Engine {
         // be the all-lost echo of a single peer that has lost its storage.
         let hasStorage = members.count > 1 && now - round.lastGood <= timing.freshRoundAge
         let ground = lease.ground == .allLost && hasStorage ? .storage : lease.ground
-        if life == .member && ground != reported.ground {
+        if lifecycle == .member && ground != reported.ground {
             reported.ground = ground
             switch ground {
             case .vouched: orders.append(.announce(.livingOnVouches))
@@ -38,7 +38,7 @@ extension Engine {
 
     private mutating func reportStorage(now: MonotonicInstant, into orders: inout Orders) {
         // A host that runs no rounds has not lost the statefile.
-        guard life.doesRounds else { return }
+        guard lifecycle.doesRounds else { return }
         let isLive = isStorageLive(at: now)
         if isLive != reported.storageLive {
             reported.storageLive = isLive
@@ -80,7 +80,7 @@ extension Engine {
 
     /// What keeps this host from being a member; nil when it is one, or is done.
     func joinObstacle(now: MonotonicInstant) -> (obstacle: JoinObstacle, hosts: HostSet)? {
-        switch life {
+        switch lifecycle {
         case .member, .departing, .gone, .unguarded, .fencing:
             return nil
         case .disabled:
@@ -175,7 +175,7 @@ extension Engine {
             watchdog: watchdogTimeout,
             mayRestart: mayRestart(at: now),
             mayBeGated: mayBeGated,
-            isolatedSince: life == .member ? gate.isolatedSince : nil,
+            isolatedSince: lifecycle == .member ? gate.isolatedSince : nil,
             cutOffAt: gate.cutOffAt,
             returnedAt: gate.returnedAt,
             storageLossLimit: storageLossLimit,
@@ -201,7 +201,8 @@ extension Engine {
         row.hasGuests = hasGuests
         row.mayWithdraw = mayWithdraw
         row.isGateInForce = gate.proof == .holds
-        row.cannotPromise = life == .member && !round.hadGoodAfterQuarantine && now - startedAt > timing.grace
+        row.cannotPromise =
+            lifecycle == .member && !round.hadGoodAfterQuarantine && now - startedAt > timing.grace
         for host in others where peers[host.row].isHeard(at: now, timing) { row.hears.insert(host) }
         for host in others where round.acknowledgedVouches[host] != .none { row.vouches.insert(host) }
         row.slotVerdict = .valid
@@ -211,7 +212,7 @@ extension Engine {
         row.lastWords = lastWords
         row.origin = settings.origin
         (row.featureLevel, row.release) = (settings.featureLevel, settings.release)
-        (row.configuration, row.hasSettled) = (configuration, life == .member && hasSettled(own))
+        (row.configuration, row.hasSettled) = (configuration, lifecycle == .member && hasSettled(own))
         return row
     }
 

@@ -47,7 +47,7 @@ extension Engine {
             && stillness(of: host, at: now) < timing.grace + settings.restartAllowance
     }
 
-    private var canMark: Bool { life == .member && adopted.state == .active }
+    private var canMark: Bool { lifecycle == .member && adopted.state == .active }
 
     /// Whether the daemon may exit for the restart that was requested.
     ///
@@ -55,7 +55,7 @@ extension Engine {
     func mayRestart(at now: MonotonicInstant) -> Bool {
         guard wantsRestart else { return false }
         // A run without a lease may exit at once, because the restart loses nothing.
-        guard lease.hasStarted, life.isBound || watchdog != .closed else { return true }
+        guard lease.hasStarted, lifecycle.isBound || watchdog != .closed else { return true }
         return isStorageLive(at: now) && (!canMark || restart == .long && proposer.stage == .idle)
     }
 

@@ -24,7 +24,7 @@ extension Engine {
 
     /// Starts a round when one is due or requested and none is in flight.
     mutating func startRoundIfDue(now: MonotonicInstant, into orders: inout Orders) {
-        guard !round.isInFlight, life.doesRounds else { return }
+        guard !round.isInFlight, lifecycle.doesRounds else { return }
         // An isolated host runs rounds more often, because its guests wait for them ([GATE-3]).
         let usual = gate.isolatedSince == nil ? timing.roundInterval : timing.roundInterval / 4
         let interval = isStorageLive(at: now) ? usual : min(timing.roundInterval, timing.storageRetryInterval)
@@ -37,7 +37,7 @@ extension Engine {
         for host in others { peers[host.row].copy.beginRound() }
         var request = RoundRequest(id: round.id)
         if round.hasSurveyed && incarnation.number != .none { request.slot = composeSlot(now: now) }
-        request.yields = life == .joining || life == .holding || life == .arming
+        request.yields = lifecycle == .joining || lifecycle == .holding || lifecycle == .arming
         request.replaced = replaced
         (request.restartsQuarantine, round.restartsQuarantine) = (round.restartsQuarantine, false)
         request.ballot = prepareBallot()
@@ -52,18 +52,18 @@ extension Engine {
     }
 
     private mutating func announceOwnTombstone(_ slot: Slot) {
-        if life == .fencing && slot.phase == .fenced { fence.isTombstoneDue = true }
+        if lifecycle == .fencing && slot.phase == .fenced { fence.isTombstoneDue = true }
     }
 
     private var isViewInDoubt: Bool {
-        !book.isCertain || round.sawFlag || proposer.instance != .zero || !life.isBound
+        !book.isCertain || round.sawFlag || proposer.instance != .zero || !lifecycle.isBound
     }
 
     /// How many rows to read if the vacant rows at the end cannot have changed; nil to read all ([VIEW-1a]).
     ///
     /// One round in 256 reads all rows anyway, so that damage there shows before a ballot needs them.
     private var rowsAtRest: Int? {
-        guard life == .member, !isViewInDoubt, known.epoch == adopted.epoch, removed.isEmpty,
+        guard lifecycle == .member, !isViewInDoubt, known.epoch == adopted.epoch, removed.isEmpty,
             round.id % 256 != 0
         else { return nil }
         var rows = settings.hostCount
@@ -112,7 +112,7 @@ extension Engine {
         for host in others {
             let record = peers[host.row]
             if record.isHeard(at: now, timing) { slot.hears[host] = record.newest.number }
-            if life == .member && isVouchable(host) && record.isWithinGrace(at: now, timing) {
+            if lifecycle == .member && isVouchable(host) && record.isWithinGrace(at: now, timing) {
                 slot.vouches[host] = record.newest.number
             }
             if adopted.entries[host].standing != .member && !mutation.agesUnstated {
@@ -170,7 +170,7 @@ extension Engine {
         if result.ballotsRead { readBallots(result, now: now, into: &orders) }
         // Read the ballots again: a former run's last write may have landed after this read (decision 0031).
         if endsQuarantine { book.doubt() }
-        if result.slotsRead && result.ballotsRead && (!round.hasSurveyed || life == .surveying) {
+        if result.slotsRead && result.ballotsRead && (!round.hasSurveyed || lifecycle == .surveying) {
             survey(result, now: now, into: &orders)
         }
         // A newer view may have hosts in the rows that were left out ([VIEW-1a]).
@@ -178,16 +178,16 @@ extension Engine {
         if isTooShort {
             (round.isWanted, round.sawFlag) = (true, true)
         } else {
-            takeIfGood(result, now: now, into: &orders)
+            applyIfGood(result, now: now, into: &orders)
         }
-        if life == .arming { completeAdmission(now: now, into: &orders) }
+        if lifecycle == .arming { completeAdmission(now: now, into: &orders) }
         advanceBallot(result, wrote: wroteBallot, now: now, into: &orders)
         if wasPublishing && !proposer.isDecidedUnpublished {
             mark(wroteBallot && round.stage == .publishing ? .view2aWritten : .view2aRead)
         }
         if result.slotsRead, !isTooShort { certify(result, now: now, into: &orders) }
-        if result.slotWrite == .succeeded { noteTombstoneWritten(now: now, into: &orders) }
-        switch life {
+        if result.slotWrite == .succeeded { recordTombstoneWritten(now: now, into: &orders) }
+        switch lifecycle {
         case .member: evaluate(now: now, into: &orders)
         case .joining, .disabled: considerForming(now: now, into: &orders)
         case .surveying, .numbering, .holding, .arming, .renouncing, .resuming, .departing, .gone, .unguarded,
@@ -211,14 +211,14 @@ extension Engine {
                 if peers[host.row].tombstone != hadTombstone { round.isWanted = true }
                 if slot.phase.isTombstone { peers[host.row].gaveNotice = false }
                 // Take no notice after a gap in this host's rounds, because the slot may be of any age.
-                if slot.isGoing, isStorageLive(at: now) { takeNotice(of: host) }
+                if slot.isGoing, isStorageLive(at: now) { recordNotice(of: host) }
             }
             if slot.ballotInstance > known.epoch || slot.epoch > known.epoch {
                 mark(slot.epoch > known.epoch ? .view1EpochSeen : .view1FlagSeen)
                 round.sawFlag = true
             }
             for gone in removed where gone != host {
-                departures.note(
+                departures.record(
                     host,
                     peers[host.row],
                     removed: gone,
@@ -278,7 +278,7 @@ extension Engine {
     /// In a good round the slot write and the read succeed, and this host's slot reads back as written. The
     /// read shows no view newer than the known one, and the ballot blocks were read within the storage
     /// timeout Ts.
-    private mutating func takeIfGood(_ result: RoundResult, now: MonotonicInstant, into orders: inout Orders)
+    private mutating func applyIfGood(_ result: RoundResult, now: MonotonicInstant, into orders: inout Orders)
     {
         if result.ballotsRead { round.lastBallotsRead = result.readIssuedAt }
         guard let slot = round.slot, result.slotWrite == .succeeded, result.slotsRead else { return }
@@ -295,7 +295,7 @@ extension Engine {
             return mark(.leaseSBallotsOld)
         }
         if !mutation.newerViewUnread {
-            if life == .member && known.epoch != adopted.epoch { return }
+            if lifecycle == .member && known.epoch != adopted.epoch { return }
             for host in others where peers[host.row].slot.epoch > known.epoch { return }
         }
         if now - round.lastGoodCompleted > timing.storageTimeout {
@@ -310,7 +310,7 @@ extension Engine {
         round.acknowledgedVouches = slot.vouches
         round.acknowledgedVouches[own] = .none
         if round.isQuarantineOver && slot.quarantineOver { round.hadGoodAfterQuarantine = true }
-        mastership.takeRound(showing: slot.epoch, at: now, timing: timing, mutation)
+        mastership.applyRound(showing: slot.epoch, at: now, timing: timing, mutation)
     }
 
     /// Checks that this host's slot reads back as written (section 10).

@@ -6,7 +6,7 @@ extension Engine {
     mutating func resume(_ number: IncarnationNumber, into orders: inout Orders) {
         mark(.inc1Kept)
         incarnation.number = number
-        life = .resuming
+        lifecycle = .resuming
         orders.append(.announce(.started(number, resumed: true)))
         if mutation.openedWithoutLease && watchdog == .closed {
             watchdog = .opening
@@ -15,10 +15,10 @@ extension Engine {
     }
 
     /// Takes a new number; used only once it is in the incarnation file.
-    mutating func take(_ number: IncarnationNumber, into orders: inout Orders) {
+    mutating func adoptNumber(_ number: IncarnationNumber, into orders: inout Orders) {
         mark(.inc1Taken)
         watch = FormerLifeWatch()
-        life = .numbering
+        lifecycle = .numbering
         incarnation.number = number
         persist(.taken, into: &orders)
     }
@@ -51,14 +51,14 @@ extension Engine {
     }
 
     private mutating func numberPersisted(_ succeeded: Bool, into orders: inout Orders) {
-        guard life == .numbering else { return }
+        guard lifecycle == .numbering else { return }
         guard succeeded else {
             // The shell has logged the error. Try again.
             mark(.inc1TakenFailed)
-            take(incarnation.number, into: &orders)
+            adoptNumber(incarnation.number, into: &orders)
             return
         }
-        life = .joining
+        lifecycle = .joining
         isLeaving = false
         round.isWanted = true
         wantsHeartbeat = true
@@ -67,9 +67,9 @@ extension Engine {
 
     /// Starts admission: records the number as *held*, opens the watchdog, then adopts the view ([JOIN-1]).
     mutating func beginAdmission(now: MonotonicInstant, into orders: inout Orders) {
-        guard life == .joining, now >= nextArmingAt else { return }
+        guard lifecycle == .joining, now >= nextArmingAt else { return }
         mark(.join1Held)
-        life = .holding
+        lifecycle = .holding
         // A proposal from before this host's admission is obsolete.
         proposer.finish()
         if mutation.heldUnrecorded { return heldPersisted(true, now: now, into: &orders) }
@@ -77,14 +77,14 @@ extension Engine {
     }
 
     private mutating func heldPersisted(_ succeeded: Bool, now: MonotonicInstant, into orders: inout Orders) {
-        guard life == .holding else { return }
+        guard lifecycle == .holding else { return }
         guard succeeded else {
             mark(.join1HeldFailed)
-            life = .joining
+            lifecycle = .joining
             nextArmingAt = now + timing.grace
             return
         }
-        life = .arming
+        lifecycle = .arming
         if watchdog.isOpen {
             completeAdmission(now: now, into: &orders)
         } else {
@@ -102,7 +102,7 @@ extension Engine {
         if watchdog == .opening {
             switch outcome {
             case .failed:
-                if life == .arming { mark(.join1OpeningFailed) }
+                if lifecycle == .arming { mark(.join1OpeningFailed) }
                 watchdog = .closed
                 watchdogMissing(now: now, into: &orders)
             case .opened(let readBack):
@@ -155,7 +155,7 @@ extension Engine {
 
     private mutating func watchdogMissing(now: MonotonicInstant, into orders: inout Orders) {
         nextArmingAt = now + max(.seconds(10), timing.grace)
-        switch life {
+        switch lifecycle {
         case .arming: renounce(into: &orders)
         case .member where isReturning: stayDisabled(into: &orders)
         case .member, .resuming: beginFence(.watchdogUnavailable, now: now, into: &orders)
@@ -167,7 +167,7 @@ extension Engine {
 
     /// Abandons an admission that was never adopted: the number is spent, and a new one follows ([JOIN-1]).
     mutating func renounce(into orders: inout Orders) {
-        life = .renouncing
+        lifecycle = .renouncing
         if watchdog.isOpen {
             orders.append(.disarm(DisarmPermit(.neverAdopted)))
             watchdog = .closed
@@ -177,7 +177,7 @@ extension Engine {
 
     /// Adopts the view that admitted this number, if the last good round is recent enough.
     mutating func completeAdmission(now: MonotonicInstant, into orders: inout Orders) {
-        guard life == .arming, watchdog.isOpen else { return }
+        guard lifecycle == .arming, watchdog.isOpen else { return }
         guard known.includes(own, incarnation.number) else {
             mark(.join1TakenBack)
             renounce(into: &orders)
@@ -185,7 +185,7 @@ extension Engine {
         }
         guard round.lastGood != .distantPast, now - round.lastGood < timing.admissionRoundAge else { return }
         mark(.join1Adopted)
-        life = .member
+        lifecycle = .member
         adopt(known, now: now, into: &orders)
     }
 }

@@ -34,7 +34,7 @@ extension Engine {
 
     /// Whether an emergency disable waits only for its peers.
     func mayDisarmUnguarded(at now: MonotonicInstant) -> Bool {
-        guard fence.isUnguarding, life == .member, watchdog.isOpen else { return false }
+        guard fence.isUnguarding, lifecycle == .member, watchdog.isOpen else { return false }
         // A closed gate opens only by a lease ([GATE-2]).
         return !adopted.entries[own].isGated || lease.until > now
     }
@@ -73,13 +73,13 @@ extension Engine {
     /// Notes whether `view` newly marks this host as unguarded.
     ///
     /// Only a new mark counts, because this host may already have proposed to clear an older mark.
-    mutating func noteOwnMark(in view: View) {
+    mutating func recordOwnMark(in view: View) {
         let wasUnmarked = adopted.epoch != .zero && !adopted.entries[own].isUnguarded
         if fence.isUnguarding, wasUnmarked, view.entries[own].isUnguarded { fence.isUnguardedInView = true }
     }
 
     /// Processes a peer's heartbeat that echoes the heartbeat which this host composed at `issue`.
-    mutating func followUnguarded(_ heartbeat: Heartbeat, echoing issue: MonotonicInstant) {
+    mutating func handleUnguardedEcho(_ heartbeat: Heartbeat, echoing issue: MonotonicInstant) {
         let row = heartbeat.sender.row
         // A later view may have members that this host does not know.
         if fence.isUnguarding, issue > fence.startedAt, !heartbeat.mayForgetUnguarded,
@@ -93,7 +93,7 @@ extension Engine {
             known.includes(heartbeat.sender, heartbeat.incarnation.number),
             !known.entries[heartbeat.sender].isUnguarded, !mutation.unguardedForEver
         else { return }
-        peers[row].noteUnguarded(.none, at: .distantPast)
+        peers[row].recordUnguarded(.none, at: .distantPast)
     }
 
     // MARK: The incarnation file of its peers
@@ -113,7 +113,8 @@ extension Engine {
     }
 
     mutating func recordUnguarded(into orders: inout Orders) {
-        guard fileWrites.openCount == 0, life != .fencing, life != .gone, !isUnguardedInFile, let file,
+        guard fileWrites.openCount == 0, lifecycle != .fencing, lifecycle != .gone, !isUnguardedInFile,
+            let file,
             file.boot == start.boot, file.number == incarnation.number
         else { return }
         persist(file.mark, into: &orders)
@@ -145,9 +146,9 @@ extension Engine {
         for host in others {
             let (entry, number) = (known.entries[host], peers[host.row].unguarded)
             if entry.standing != .absent, entry.isUnguarded {
-                peers[host.row].noteUnguarded(entry.number, at: now)
+                peers[host.row].recordUnguarded(entry.number, at: now)
             } else if entry.number > number || entry.number == number && entry.standing == .absent {
-                peers[host.row].noteUnguarded(.none, at: .distantPast)
+                peers[host.row].recordUnguarded(.none, at: .distantPast)
             }
         }
     }

@@ -4,7 +4,7 @@ import PoolModel
 extension Engine {
     /// What this host's slot and heartbeats say it is doing.
     var phase: HostPhase {
-        switch life {
+        switch lifecycle {
         case .surveying, .numbering: .empty
         case .joining: isHeldOut ? .heldOut : .joining
         case .holding, .arming, .renouncing: .joining
@@ -24,7 +24,7 @@ extension Engine {
 
     /// The newest view that binds this host: the one it adopted or, for a non-member, the one it read.
     var shownEpoch: Epoch {
-        life.isBound || life == .fencing || life == .disabled ? adopted.epoch : known.epoch
+        lifecycle.isBound || lifecycle == .fencing || lifecycle == .disabled ? adopted.epoch : known.epoch
     }
 
     /// Processes a decided view from the disk or from a heartbeat.
@@ -32,18 +32,18 @@ extension Engine {
         guard view.epoch > known.epoch else { return }
         majority.remember(view.epoch, members: view.members)
         forgetMajorityEnds(for: view)
-        noteOlderLives(admittedIn: view, now: now)
+        recordOlderLives(admittedIn: view, now: now)
         (known, knownAt) = (view, now)
         learnUnguarded(now: now)
         wantsHeartbeat = true
         round.isWanted = true
-        followKnown(now: now, into: &orders)
+        applyKnownView(now: now, into: &orders)
     }
 
     /// Notes each life that `view` newly names although a higher number of its host was seen ([DEAD-3]).
     ///
     /// Such a life may have begun after the life with the higher number.
-    private mutating func noteOlderLives(admittedIn view: View, now: MonotonicInstant) {
+    private mutating func recordOlderLives(admittedIn view: View, now: MonotonicInstant) {
         for host in others where known.epoch != .zero && view.entries[host].standing != .absent {
             var life = Incarnation.none
             life.number = view.entries[host].number
@@ -51,18 +51,18 @@ extension Engine {
             else {
                 continue
             }
-            peers[host.row].noteOlder(life, at: now, mutation)
+            peers[host.row].recordOlder(life, at: now, mutation)
         }
     }
 
     /// Brings this host in line with the newest decided view.
-    mutating func followKnown(now: MonotonicInstant, into orders: inout Orders) {
+    mutating func applyKnownView(now: MonotonicInstant, into orders: inout Orders) {
         let entry = known.entries[own]
         let isIn = known.includes(own, incarnation.number)
         // A host below the view's feature level does not adopt it and gets no lease. Any host may adopt a
         // disabled view.
         if isIn && !speaks(known) && known.state != .disabled { return mark(.view7TooOld) }
-        switch life {
+        switch lifecycle {
         case .member:
             guard known.epoch > adopted.epoch else { return }
             if mutation.removalIgnored && !isIn { return }
@@ -79,17 +79,17 @@ extension Engine {
             }
         case .resuming:
             if isIn {
-                life = .member
+                lifecycle = .member
                 adopt(known, now: now, into: &orders)
             } else if entry.number >= incarnation.number {
                 mark(.view5Resumed)
                 withdrawOrFence(.removedFromView, now: now, into: &orders)
             } else if isNumberUnknown(now: now) {
                 if !hasGuests {
-                    take(incarnation.number.next, into: &orders)
+                    adoptNumber(incarnation.number.next, into: &orders)
                 } else if known.epoch == .zero, round.hasSurveyed, watchdog == .closed, !fence.isUnguarding {
                     // This host's VMs run unarmed, so it joins as from a disabled pool ([JOIN-3]).
-                    life = .disabled
+                    lifecycle = .disabled
                 }
             }
         case .joining:
@@ -98,7 +98,7 @@ extension Engine {
             } else if entry.number == incarnation.number && !mutation.sameNumberAgain {
                 // The host was admitted and removed before it adopted a view. It takes a new number.
                 mark(.join1NewNumber)
-                take(entry.number.next, into: &orders)
+                adoptNumber(entry.number.next, into: &orders)
             } else if entry.number > incarnation.number && incarnation.number != .none {
                 // Another life was admitted under this host's name.
                 stepBack(now: now, after: nil, into: &orders)
@@ -138,9 +138,9 @@ extension Engine {
             view.includes(own, incarnation.number),
             "a host adopts only views that it is in ([VIEW-5])"
         )
-        for host in others { followEntry(host, in: view, now: now) }
-        noteDeaths(in: view, now: now)
-        noteOwnMark(in: view)
+        for host in others { applyEntry(host, in: view, now: now) }
+        recordDeaths(in: view, now: now)
+        recordOwnMark(in: view)
         adopted = view
         members = view.members
         removed = view.removed
@@ -155,18 +155,18 @@ extension Engine {
         wantsHeartbeat = true
         round.isWanted = true
         orders.append(.announce(.viewAdopted(view)))
-        if view.state == .disabled && life == .member { disarmForDisabled(into: &orders) }
+        if view.state == .disabled && lifecycle == .member { disarmForDisabled(into: &orders) }
     }
 
     /// Updates the records about `host` from its row in the new view.
-    private mutating func followEntry(_ host: HostIndex, in view: View, now: MonotonicInstant) {
+    private mutating func applyEntry(_ host: HostIndex, in view: View, now: MonotonicInstant) {
         let old = adopted.entries[host]
         let new = view.entries[host]
         if new.standing == .removed && (old.standing != .removed || old.number != new.number) {
             departures.forget(host)
             peers[host.row].removalLearntAt = now
             for other in others where other != host {
-                departures.note(
+                departures.record(
                     other,
                     peers[other.row],
                     removed: host,
@@ -215,11 +215,11 @@ extension Engine {
     /// Certifies removed hosts, and members that are known dead ([FAULT-9]), on what this round showed.
     mutating func certify(_ result: RoundResult, now: MonotonicInstant, into orders: inout Orders) {
         for host in others {
-            let entry = life.isBound ? adopted.entries[host] : known.entries[host]
+            let entry = lifecycle.isBound ? adopted.entries[host] : known.entries[host]
             guard entry.standing != .absent, !peers[host.row].isCertified(entry.number) else { continue }
             certifyAtOnce(host, entry, now: now, into: &orders)
         }
-        guard round.lastGoodCompleted == now, life == .member, !isRestoring(at: now) else { return }
+        guard round.lastGoodCompleted == now, lifecycle == .member, !isRestoring(at: now) else { return }
         for host in uncertified {
             certifyByExpiry(
                 host,
@@ -257,7 +257,7 @@ extension Engine {
     }
 
     /// Ignores a life with a lower number ([INC-1]), except in the mutant of [DEAD-3].
-    mutating func takeOldLife(_ life: Incarnation, of host: HostIndex) {
+    mutating func handleOldLife(_ life: Incarnation, of host: HostIndex) {
         guard mutation.newBootByBootID, life.boot != peers[host.row].newest.boot else { return }
         (peers[host.row].confirmed, peers[host.row].confirmedBy) = (peers[host.row].newest.number, .newBoot)
     }

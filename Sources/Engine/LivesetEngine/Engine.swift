@@ -18,7 +18,7 @@ public struct Engine: ~Copyable {
 
     // This host
     var timing: Timing
-    var life = Life.surveying
+    var lifecycle = Life.surveying
     var incarnation: Incarnation
     var isLeaving = false
     var hasGuests = false
@@ -161,12 +161,12 @@ public struct Engine: ~Copyable {
     public mutating func tick(now: MonotonicInstant, into orders: inout Orders) {
         health.advance(now: now, timing: timing, mutation)
         noticeSilence(now: now, into: &orders)
-        switch life {
+        switch lifecycle {
         case .member: evaluate(now: now, into: &orders)
         case .joining, .disabled:
             reconsiderHoldOut(now: now, into: &orders)
             considerForming(now: now, into: &orders)
-        case .resuming: followKnown(now: now, into: &orders)
+        case .resuming: applyKnownView(now: now, into: &orders)
         case .surveying, .numbering, .holding, .arming, .renouncing, .departing, .gone, .unguarded, .fencing:
             break
         }
@@ -189,7 +189,7 @@ public struct Engine: ~Copyable {
         (hasGuests, self.isEmpty) = (running, isEmpty)
         // The guest's start was permitted before the leave. A tombstone would declare this host dead while
         // the guest runs ([LEAVE-1]).
-        if life == .departing, fence.isWithdrawal ? !isEmpty && !fence.isSpent : running {
+        if lifecycle == .departing, fence.isWithdrawal ? !isEmpty && !fence.isSpent : running {
             beginFence(fence.isWithdrawal ? fence.reason : .operatorRequest, now: now, into: &orders)
         }
         conclude(now: now, into: &orders)

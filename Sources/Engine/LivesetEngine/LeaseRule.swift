@@ -33,13 +33,13 @@ struct LeaseRule: BitwiseCopyable {
     }
 
     /// Extends the lease after a good round issued at `issue` ([LEASE-S]).
-    mutating func takeRound(issuedAt issue: MonotonicInstant, grace: TimeSpan) {
-        take(issue + grace, .storage, .leaseSRound)
+    mutating func applyRound(issuedAt issue: MonotonicInstant, grace: TimeSpan) {
+        extend(issue + grace, .storage, .leaseSRound)
     }
 
     /// Extends the lease by the grant that answered the heartbeat issued at `issue` ([LEASE-M]).
-    mutating func takeGrant(issuedAt issue: MonotonicInstant, grace: TimeSpan) {
-        if issue != .distantPast { take(issue + grace, .vouched, .leaseMLease) }
+    mutating func applyGrant(issuedAt issue: MonotonicInstant, grace: TimeSpan) {
+        if issue != .distantPast { extend(issue + grace, .vouched, .leaseMLease) }
     }
 
     /// The k-th newest of the instants that `instant` gives for the rows of `hosts`; nil if fewer have one.
@@ -66,16 +66,20 @@ struct LeaseRule: BitwiseCopyable {
     /// Extends the lease when every other member sends all-lost in this epoch ([LEASE-A]).
     ///
     /// `oldest` is the oldest of their newest echoes, or `now` if this host is the only member.
-    mutating func takeAllLost(oldest: MonotonicInstant, isAlone: Bool, now: MonotonicInstant, grace: TimeSpan)
-    {
+    mutating func applyAllLost(
+        oldest: MonotonicInstant,
+        isAlone: Bool,
+        now: MonotonicInstant,
+        grace: TimeSpan
+    ) {
         guard oldest != .distantPast, oldest + grace > now else { return }
-        take(oldest + grace, .allLost, isAlone ? .leaseAAlone : .leaseAAll)
+        extend(oldest + grace, .allLost, isAlone ? .leaseAAlone : .leaseAAll)
     }
 
     /// Extends the lease while this host and those that promise are a majority of the view ([LEASE-Q]).
     ///
     /// `others` are the other members. The lease ends at most `limit`, which is Tm, after the other leases.
-    mutating func takeMajority(
+    mutating func applyMajority(
         peers: [PeerRecord],
         others: HostSet,
         limit: TimeSpan,
@@ -99,7 +103,7 @@ struct LeaseRule: BitwiseCopyable {
         ground = .majority
     }
 
-    private mutating func take(_ instant: MonotonicInstant, _ ground: LeaseGround, _ clause: Clause) {
+    private mutating func extend(_ instant: MonotonicInstant, _ ground: LeaseGround, _ clause: Clause) {
         guard instant > baseEnd else { return }
         reached.insert(clause)
         (baseEnd, until) = (instant, max(until, instant))

@@ -13,7 +13,7 @@ struct MastershipRule: BitwiseCopyable {
     private(set) var reached = ClauseSet()
 
     /// Records a good round whose slot showed `epoch`.
-    mutating func takeRound(
+    mutating func applyRound(
         showing epoch: Epoch,
         at now: MonotonicInstant,
         timing: Timing,

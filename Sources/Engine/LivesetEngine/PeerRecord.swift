@@ -147,7 +147,7 @@ struct PeerRecord: BitwiseCopyable {
         slot.incarnation.number == number && slot.runsGuestsUnarmed
     }
 
-    mutating func noteUnguarded(_ number: IncarnationNumber, at now: MonotonicInstant) {
+    mutating func recordUnguarded(_ number: IncarnationNumber, at now: MonotonicInstant) {
         (unguarded, unguardedSeenAt) = (number, now)
     }
 
@@ -157,8 +157,11 @@ struct PeerRecord: BitwiseCopyable {
     /// Records a sign of `life`, an outdated one, and takes back the proof that it is over ([DEAD-3]).
     ///
     /// The newest life may have been a clone that is gone, and `life` may have begun after it.
-    mutating func noteOlder(_ life: Incarnation, at now: MonotonicInstant, _ mutation: Mutation = Mutation())
-    {
+    mutating func recordOlder(
+        _ life: Incarnation,
+        at now: MonotonicInstant,
+        _ mutation: Mutation = Mutation()
+    ) {
         olderLifeAt = now
         if life.boot != newest.boot, !mutation.olderLifeStaysOver { onlyLife = min(onlyLife, life.number) }
     }
@@ -221,7 +224,7 @@ struct PeerRecord: BitwiseCopyable {
         let isNewer =
             (new.incarnation.number, new.sequence) > (slot.incarnation.number, slot.sequence)
             || (isFirstRead && new.incarnation.number >= newest.number)
-        if new.incarnation.number < newest.number { noteOlder(new.incarnation, at: now, mutation) }
+        if new.incarnation.number < newest.number { recordOlder(new.incarnation, at: now, mutation) }
         guard isNewer else { return false }
         let isNewRun =
             new.incarnation.nonce != slot.incarnation.nonce
@@ -234,7 +237,7 @@ struct PeerRecord: BitwiseCopyable {
         largestG = max(largestG, new.grace)
         if new.watchdog > .zero { armed = max(armed, new.incarnation.number) }
         if new.phase.isTombstone { tombstone = new.incarnation }
-        if new.phase == .unguarded { noteUnguarded(new.incarnation.number, at: now) }
+        if new.phase == .unguarded { recordUnguarded(new.incarnation.number, at: now) }
         // The first read of a row does not show when it was written.
         guard !isFirstRead else { return true }
         if now - freshAt > timing.storageTimeout + timing.roundInterval { freshSince = now }

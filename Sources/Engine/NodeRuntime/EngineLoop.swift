@@ -184,19 +184,19 @@ public struct EngineLoop<
             (inbox, allowance) = (0, 1)
             stage = .inputs
         case .inputs:
-            if let input = nextInput() { take(input) } else { stage = .links }
+            if let input = nextInput() { handle(input) } else { stage = .links }
         case .links:
             stage = .lostLinks
-            takeLinks()
+            applyLinks()
         case .lostLinks:
             stage = .round
-            takeLostLinks()
+            reportLostLinks()
         case .round:
             allowance = Self.datagramsATurn
             stage = .datagrams
-            takeRound()
+            applyRound()
         case .datagrams:
-            takeDatagram()
+            receiveDatagram()
         case .tick:
             stage = .end
             tickIfDue()
@@ -225,7 +225,7 @@ public struct EngineLoop<
 
     // MARK: evidence
 
-    private mutating func takeDatagram() {
+    private mutating func receiveDatagram() {
         mayHaveMore = allowance == 0
         var received: ReceivedDatagram?
         if allowance > 0 {
@@ -255,18 +255,18 @@ public struct EngineLoop<
         case .accepted:
             watch.heard(heartbeat.sender, as: heartbeat.incarnation, now: now)
             if let reason = heartbeat.fence { watch.heard(heartbeat.sender, fencing: reason, now: now) }
-            noteHeard(heartbeat.sender, received.network, now: now)
-            recorder?.take(heartbeat, at: now, before: &engine)
+            recordHeard(heartbeat.sender, received.network, now: now)
+            recorder?.record(heartbeat, at: now, before: &engine)
             engine.heartbeatReceived(heartbeat, now: now, into: &orders)
             recorder?.close(orders)
         case .duplicate(let host):
-            noteHeard(host, received.network, now: now)
+            recordHeard(host, received.network, now: now)
         case .rejected:
             break
         }
     }
 
-    private mutating func noteHeard(_ host: HostIndex, _ network: Int, now: MonotonicInstant) {
+    private mutating func recordHeard(_ host: HostIndex, _ network: Int, now: MonotonicInstant) {
         guard (0..<4).contains(network) else { return }
         let (former, interval) = (
             statistics.lastHeard[host][network], engine.settings.timing.heartbeatInterval
@@ -276,10 +276,10 @@ public struct EngineLoop<
         statistics.lastHeard[host][network] = now
     }
 
-    private mutating func takeRound() {
+    private mutating func applyRound() {
         guard let result = rounds.completed() else { return }
         let now = clock.now()
-        recorder?.take(result, at: now, before: &engine)
+        recorder?.record(result, at: now, before: &engine)
         engine.roundCompleted(result, now: now, into: &orders)
         recorder?.close(orders)
         for row in 0..<engine.settings.hostCount {
@@ -289,11 +289,11 @@ public struct EngineLoop<
         rounds.release()
     }
 
-    private mutating func takeLinks() {
+    private mutating func applyLinks() {
         if let carriers = links.observe() { linkState.carriers = carriers }
         guard let allUp = linkState.news() else { return }
         let now = clock.now()
-        recorder?.takeLinks(allUp: allUp, at: now, before: &engine)
+        recorder?.recordLinks(allUp: allUp, at: now, before: &engine)
         engine.linksObserved(allUp: allUp, now: now, into: &orders)
         recorder?.close(orders)
     }
@@ -333,9 +333,9 @@ public struct EngineLoop<
         return link.next(from: producer)
     }
 
-    private mutating func take(_ input: EngineInput) {
+    private mutating func handle(_ input: EngineInput) {
         let now = clock.now()
-        recorder?.take(input, at: now, before: &engine)
+        recorder?.record(input, at: now, before: &engine)
         switch input {
         case .incarnationPersisted(let record, let succeeded):
             engine.incarnationPersisted(record, succeeded: succeeded, now: now, into: &orders)
@@ -361,7 +361,7 @@ public struct EngineLoop<
     // MARK: orders
 
     private mutating func carryOut(at place: Int) {
-        watch.take(orders.list[place], now: turnStartedAt)
+        watch.observe(orders.list[place], now: turnStartedAt)
         switch orders.list[place] {
         case .renewLease(let end): sink.renewLease(until: end)
         case .permitIsolation(let end): sink.permitIsolation(until: end)

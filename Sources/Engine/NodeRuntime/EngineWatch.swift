@@ -109,10 +109,10 @@ struct EngineWatch {
     mutating func heard(_ host: HostIndex, fencing reason: SelfFenceReason, now: MonotonicInstant) {
         let number = peers[host].heardAs.number
         if peers[host].fence?.number != number { peers[host].fence = (number, reason, now) }
-        noteFence(of: host)
+        recordFence(of: host)
     }
 
-    private mutating func noteFence(of host: HostIndex) {
+    private mutating func recordFence(of host: HostIndex) {
         guard let fence = peers[host].fence, fence.number == figures.losses[host].number else { return }
         (figures.losses[host].fence, figures.losses[host].fencedAt) = (fence.reason, fence.at)
     }
@@ -139,11 +139,11 @@ struct EngineWatch {
         figures.heartbeatDelays[network].add(now - former - interval)
     }
 
-    mutating func take(_ order: Order, now: MonotonicInstant) {
+    mutating func observe(_ order: Order, now: MonotonicInstant) {
         switch order {
         case .renewLease(let end): renewed(until: end, now: now)
         case .disarm: disarmed()
-        case .announce(let announcement): take(announcement, now: now)
+        case .announce(let announcement): observe(announcement, now: now)
         case .selfFence(let reason): ownFence = reason
         case .permitIsolation, .keepGateOpen, .broadcastHeartbeat, .startRound, .persist, .openWatchdog,
             .fire:
@@ -169,7 +169,7 @@ struct EngineWatch {
         (leaseEnd, lowestOfMinute, figures.recentLowestLease) = (nil, .forever, .forever)
     }
 
-    private mutating func take(_ announcement: Announcement, now: MonotonicInstant) {
+    private mutating func observe(_ announcement: Announcement, now: MonotonicInstant) {
         if case .peerUnheard(let host, let last) = announcement {
             peers[host].unheard = Silence(lastSignAt: last, noticedAt: now)
         } else if case .peerSlotStale(let host, let last) = announcement {
@@ -184,7 +184,7 @@ struct EngineWatch {
             }
         } else if case .viewAdopted(let view) = announcement {
             for row in 0..<HostIndex.limit {
-                follow(HostIndex(row), view.entries[HostIndex(row)], in: view.epoch, now)
+                advance(HostIndex(row), view.entries[HostIndex(row)], in: view.epoch, now)
                 // While high availability is off, a host may end or take a new number as it likes.
                 if view.state == .disabled { peers[HostIndex(row)].memberNumber = .none }
             }
@@ -195,7 +195,7 @@ struct EngineWatch {
         figures.losses[host].certifiedAt = min(figures.losses[host].certifiedAt, now)
     }
 
-    private mutating func follow(
+    private mutating func advance(
         _ host: HostIndex,
         _ entry: ViewEntry,
         in epoch: Epoch,
@@ -216,7 +216,7 @@ struct EngineWatch {
                 loss.storageLostAt = stale.lastSignAt
             }
             figures.losses[host] = loss
-            noteFence(of: host)
+            recordFence(of: host)
         }
         // A view that no longer carries the life proves its death as well ([SAFE-1]).
         if entry.standing == .absent || entry.number != figures.losses[host].number { certify(host, now) }

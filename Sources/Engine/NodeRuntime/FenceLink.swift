@@ -93,7 +93,7 @@ public final class FenceLink: Sendable {
     /// Whether every guest is proved stopped since a fence began.
     public var areGuestsStopped: Bool { stopProven.load(ordering: .acquiring) }
     /// Records that every guest is proved stopped; the guest stopper calls this.
-    public func noteGuestsStopped() { stopProven.store(true, ordering: .releasing) }
+    public func recordGuestsStopped() { stopProven.store(true, ordering: .releasing) }
     /// What the lease word says.
     public var lease: LeaseState { FenceLink.state(of: word.load(ordering: .acquiring)) }
     /// How long a fence may take, based on the watchdog's actual timeout (`Timing.fenceLimit`).
@@ -142,7 +142,7 @@ public final class FenceLink: Sendable {
 
     /// Latches *fencing*: feeding stops, and the time-limited fence sequence begins.
     public func fence(_ why: SelfFenceReason) {
-        note(why)
+        recordReason(why)
         // If the fence loop wins the race, the word is latched anyway.
         _ = replaceUnlessLatched(by: FenceLink.fencingWord)
         stopOrdered.store(true, ordering: .releasing)
@@ -173,14 +173,14 @@ public final class FenceLink: Sendable {
             ordering: .acquiringAndReleasing
         )
         guard exchanged else { return false }
-        note(why)
+        recordReason(why)
         engineWaker.wake()
         return true
     }
 
     /// Latches *fire* from inside the fence loop.
     func latchFire(_ why: SelfFenceReason) {
-        note(why)
+        recordReason(why)
         word.store(FenceLink.fireWord, ordering: .releasing)
         engineWaker.wake()
     }
@@ -215,7 +215,7 @@ public final class FenceLink: Sendable {
 
     // MARK: the word
 
-    private func note(_ why: SelfFenceReason) {
+    private func recordReason(_ why: SelfFenceReason) {
         // The first reason stays.
         _ = reason.compareExchange(expected: 0, desired: why.rawValue, ordering: .acquiringAndReleasing)
     }

@@ -83,7 +83,7 @@ public struct FenceLoop<
 
     /// The first half of a turn: takes commands, reads the word, then the clock.
     public mutating func look() {
-        takeCommands()
+        processCommands()
         lease = link.lease
         if case .until(let end) = lease { lastLeaseEnd = max(end, lastLeaseEnd ?? end) }
         checkedAt = clock.now()
@@ -223,7 +223,7 @@ public struct FenceLoop<
 
     // MARK: commands
 
-    private mutating func takeCommands() {
+    private mutating func processCommands() {
         for _ in 0..<8 {
             guard let command = link.nextCommand() else { return }
             switch command {

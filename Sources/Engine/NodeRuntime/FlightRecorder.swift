@@ -48,28 +48,30 @@ public struct FlightRecorder: ~Copyable {
     }
 
     /// Records a heartbeat before the engine processes it.
-    public mutating func take(_ heartbeat: Heartbeat, at now: MonotonicInstant, before engine: inout Engine) {
+    public mutating func record(_ heartbeat: Heartbeat, at now: MonotonicInstant, before engine: inout Engine)
+    {
         record(now, before: &engine) { encoder, writer, bytes in
             encoder.write(heartbeat, now, &writer, to: &bytes)
         }
     }
 
     /// Records a round's result before the engine processes it.
-    public mutating func take(_ result: RoundResult, at now: MonotonicInstant, before engine: inout Engine) {
+    public mutating func record(_ result: RoundResult, at now: MonotonicInstant, before engine: inout Engine)
+    {
         record(now, before: &engine) { encoder, writer, bytes in
             encoder.write(result, now, &writer, to: &bytes)
         }
     }
 
     /// Records the links' raw state before the engine processes it.
-    public mutating func takeLinks(allUp: Bool, at now: MonotonicInstant, before engine: inout Engine) {
+    public mutating func recordLinks(allUp: Bool, at now: MonotonicInstant, before engine: inout Engine) {
         record(now, before: &engine) { encoder, writer, bytes in
             encoder.writeLinks(allUp: allUp, now, &writer, to: &bytes)
         }
     }
 
     /// Records another thread's input before the engine processes it, unless it causes no engine step.
-    public mutating func take(_ input: EngineInput, at now: MonotonicInstant, before engine: inout Engine) {
+    public mutating func record(_ input: EngineInput, at now: MonotonicInstant, before engine: inout Engine) {
         switch input {
         case .carriersObserved, .pingTargetsObserved, .statusWanted: return
         case .incarnationPersisted, .watchdogOpened, .guestsObserved, .guestsStopped, .requested: break

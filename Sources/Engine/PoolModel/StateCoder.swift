@@ -88,13 +88,13 @@ public struct StateCoder: Sendable {
     public var isPutBackWhole: Bool { !isMalformed && position == list.count }
 
     /// Encodes or hashes a word.
-    public mutating func takeOut(_ word: UInt64) {
+    public mutating func encode(_ word: UInt64) {
         var copy = word
         code(&copy)
     }
 
     /// Encodes or hashes an immutable value.
-    public mutating func takeOut<Value: StateCodable>(_ value: Value) {
+    public mutating func encode<Value: StateCodable>(_ value: Value) {
         var copy = value
         copy.code(in: &self)
     }

@@ -40,10 +40,10 @@ package final class LineConnection {
         guard let bytes = descriptor.read() else { return [] }
         if bytes.isEmpty { isClosed = true }
         pending += bytes
-        return takeLines()
+        return consumeLines()
     }
 
-    private func takeLines() -> [String] {
+    private func consumeLines() -> [String] {
         var lines: [String] = []
         while let end = pending.firstIndex(of: 10) {
             lines.append(String(decoding: pending[..<end], as: UTF8.self))
@@ -55,7 +55,7 @@ package final class LineConnection {
     /// Waits for one line; returns nil on timeout or if the other side is gone.
     package func receiveLine(milliseconds: Int) -> String? {
         let deadline = LabClock.now + Int64(milliseconds) * LabClock.millisecond
-        var lines = takeLines()
+        var lines = consumeLines()
         while lines.isEmpty, !isClosed {
             let left = (deadline - LabClock.now) / LabClock.millisecond
             guard left > 0 else { return nil }

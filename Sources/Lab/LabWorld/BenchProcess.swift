@@ -40,19 +40,19 @@ final class BenchProcess {
             let left = Int((deadline - LabClock.now) / LabClock.millisecond)
             guard let answer = output.receiveLine(milliseconds: left) else { return nil }
             if answer.hasPrefix("done ") { return String(answer.dropFirst(5)) }
-            take(answer)
+            handle(answer)
         }
         return nil
     }
 
-    private func take(_ line: String) {
+    private func handle(_ line: String) {
         if line.hasPrefix("event ") { events.append(String(line.dropFirst(6))) }
     }
 
     /// The events since the last call.
-    func takeEvents() -> [String] {
+    func consumeEvents() -> [String] {
         while !output.isClosed, !LabPoller.readable([number], milliseconds: 0).isEmpty {
-            for line in output.receive() { take(line) }
+            for line in output.receive() { handle(line) }
         }
         defer { events = [] }
         return events

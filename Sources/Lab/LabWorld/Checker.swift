@@ -98,7 +98,7 @@ package final class Checker {
     /// The hosts' logs are not read at the same moment. So a write of a VM that has just moved may be read
     /// after writes that landed later. In that case all logs are read again.
     private func readOn() {
-        guard !check.take(tail.rest()) else { return }
+        guard !check.append(tail.rest()) else { return }
         rereadingCount += 1
         tail = WriteLogTail(directory: directory)
         check = DoubleWriterCheck(tail.rest(), guestsAreEmulated: guestsAreEmulated)

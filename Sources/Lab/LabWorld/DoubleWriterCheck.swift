@@ -57,14 +57,14 @@ package struct DoubleWriterCheck: Sendable {
     /// then counts as issued when it reached the disk service, which is later by its transit time.
     package init(_ writes: [LoggedWrite] = [], guestsAreEmulated: Bool = false) {
         self.guestsAreEmulated = guestsAreEmulated
-        _ = take(writes)
+        _ = append(writes)
     }
 
     /// Adds writes to the check.
     ///
     /// Returns false and adds nothing if a write landed before an already added write of the same VM. The
     /// caller must then start a new check.
-    package mutating func take(_ writes: [LoggedWrite]) -> Bool {
+    package mutating func append(_ writes: [LoggedWrite]) -> Bool {
         let isInOrder = writes.allSatisfy { write in
             write.landed >= trails[vm(of: write)]?.lastLanded ?? .min
         }
@@ -74,7 +74,7 @@ package struct DoubleWriterCheck: Sendable {
             trails[
                 vm,
                 default: VMTrail(vm: vm, guestsAreEmulated: guestsAreEmulated)
-            ].take(write)
+            ].append(write)
         }
         writeCount += writes.count
         return true

@@ -75,9 +75,9 @@ package struct HostInit {
             }
             do {
                 running[try start(service)] = service
-                note("started \(service.name)")
+                writeLog("started \(service.name)")
             } catch {
-                note("cannot start \(service.name): \(error)")
+                writeLog("cannot start \(service.name): \(error)")
                 restart(service)
             }
         }
@@ -103,7 +103,7 @@ package struct HostInit {
 
     private mutating func ended(_ pid: Int32, _ end: ProcessEnd) {
         guard let service = running.removeValue(forKey: pid) else { return }
-        note("\(service.name) ended: \(end)")
+        writeLog("\(service.name) ended: \(end)")
         // A removed host exits with 78 each time. Five tries a second would cost more than a whole lab.
         restart(service, afterMilliseconds: end == .exited(78) ? 3000 : service.restartMilliseconds)
     }
@@ -112,7 +112,7 @@ package struct HostInit {
         due.append((LabClock.now + Int64(delay) * LabClock.millisecond, service))
     }
 
-    private func note(_ text: String) {
+    private func writeLog(_ text: String) {
         LabDescriptor(duplicating: 1).write(text: "\(LabClock.now) \(boot.host): \(text)\n")
     }
 }

@@ -122,7 +122,7 @@ package final class LabDisk: FuseFiles {
         return timed.map(\.due).min()
     }
 
-    private func take(_ request: Request) {
+    private func serve(_ request: Request) {
         switch path {
         case .healthy: perform(request)
         case .stalled: waiting.append(request)
@@ -148,7 +148,7 @@ package final class LabDisk: FuseFiles {
         case .write(let bytes):
             let before = formerContent(request, bytes.count, backing)
             let outcome = backing.write(bytes, at: request.offset)
-            if outcome == 0 { note(request, bytes, before) }
+            if outcome == 0 { logWrite(request, bytes, before) }
             if outcome == 0 {
                 request.reply?.finish(writing: bytes.count)
             } else {
@@ -167,7 +167,7 @@ package final class LabDisk: FuseFiles {
         return bytes
     }
 
-    private func note(_ request: Request, _ bytes: [UInt8], _ before: [UInt8]) {
+    private func logWrite(_ request: Request, _ bytes: [UInt8], _ before: [UInt8]) {
         guard request.node >= Number.firstDisk else { return }
         let file = diskNames[Int(request.node - Number.firstDisk)]
         for start in stride(from: 0, to: bytes.count, by: GuestRecord.sizeBytes) {
@@ -237,7 +237,7 @@ package final class LabDisk: FuseFiles {
 
     /// A read, when the path lets it through.
     package func read(_ number: UInt64, offset: Int64, count: Int, reply: FuseReply) {
-        take(
+        serve(
             Request(
                 node: number,
                 offset: offset,
@@ -250,12 +250,12 @@ package final class LabDisk: FuseFiles {
 
     /// A write, when the path lets it through.
     package func write(_ number: UInt64, offset: Int64, bytes: [UInt8], reply: FuseReply) {
-        take(Request(node: number, offset: offset, work: .write(bytes), arrived: LabClock.now, reply: reply))
+        serve(Request(node: number, offset: offset, work: .write(bytes), arrived: LabClock.now, reply: reply))
     }
 
     /// A flush, which waits its turn like any request.
     package func sync(_ number: UInt64, reply: FuseReply) {
-        take(Request(node: number, offset: 0, work: .sync, arrived: LabClock.now, reply: reply))
+        serve(Request(node: number, offset: 0, work: .sync, arrived: LabClock.now, reply: reply))
     }
 
     /// A disk cannot be resized.

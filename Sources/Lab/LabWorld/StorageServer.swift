@@ -127,7 +127,7 @@ final class StorageServer {
     /// Handles the exit of a child process.
     ///
     /// Returns a message if the server exited unexpectedly.
-    func noteEnd(of pid: Int32, _ end: ProcessEnd) -> String? {
+    func recordEnd(of pid: Int32, _ end: ProcessEnd) -> String? {
         guard pid == service || pid == portmapper else { return nil }
         if pid == service { service = nil } else { portmapper = nil }
         return "the server of the statefile exited unexpectedly: \(end); its log is \(paths.serverLog)"

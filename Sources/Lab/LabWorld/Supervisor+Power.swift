@@ -12,7 +12,7 @@ extension Supervisor {
             } catch {
                 host.power = .off
                 broken.append("\(host.name) could not boot: \(error)")
-                note(host.name, "lab", "\(host.name) could not boot: \(error)")
+                logIncident(host.name, "lab", "\(host.name) could not boot: \(error)")
             }
         }
     }
@@ -49,7 +49,11 @@ extension Supervisor {
         start.hasOwnSession = true
         let log = try LabDescriptor(path: paths.supervisorLog, flags: OpenFlags.appendToLog)
         host.power = .on(launcher: try Processes.start(start, output: log, errors: log))
-        note(host.name, "boot", "\(host.name) boots (boot \(host.bootCount), id \(host.boot.prefix(8)))")
+        logIncident(
+            host.name,
+            "boot",
+            "\(host.name) boots (boot \(host.bootCount), id \(host.boot.prefix(8)))"
+        )
     }
 
     private func libvirt(of host: LabHost) -> LibvirtHome {
@@ -109,6 +113,6 @@ extension Supervisor {
         host.power =
             staysOff ? .off : .booting(due: at + Int64(plan.bootDelayMilliseconds) * LabClock.millisecond)
         let word = staysOff ? "off" : "reset"
-        note(host.name, word, "\(host.name) \(staysOff ? "is off" : "is reset"): \(cause)", at: at)
+        logIncident(host.name, word, "\(host.name) \(staysOff ? "is off" : "is reset"): \(cause)", at: at)
     }
 }

@@ -38,7 +38,7 @@ package final class Supervisor {
             try supervisor.build()
             supervisor.loop()
         } catch {
-            supervisor.note("", "lab", "the lab could not be built: \(error)")
+            supervisor.logIncident("", "lab", "the lab could not be built: \(error)")
             supervisor.tearDown()
             throw error
         }
@@ -55,7 +55,7 @@ package final class Supervisor {
     }
 
     /// Appends to the incident log.
-    func note(_ host: String, _ kind: String, _ sentence: String, at: Int64? = nil) {
+    func logIncident(_ host: String, _ kind: String, _ sentence: String, at: Int64? = nil) {
         let incident = LabIncident(at: at ?? LabClock.now, host: host, kind: kind, sentence: sentence)
         incidents.write(text: LabJSON.line(incident) + "\n")
     }
@@ -121,16 +121,16 @@ package final class Supervisor {
                 !isEnding
             {
                 broken.append("\(bench.name) ended: \(end)")
-                note(
+                logIncident(
                     "",
                     "lab",
                     "\(bench.name) ended: \(end); the lab is broken, end it with 'holdfast-lab down'"
                 )
             } else if let name = cephProcesses.removeValue(forKey: pid), !isEnding {
                 broken.append("\(name) ended: \(end); see \(paths.serverLog)")
-            } else if let error = server?.noteEnd(of: pid, end), !isEnding {
+            } else if let error = server?.recordEnd(of: pid, end), !isEnding {
                 broken.append(error)
-                note("", "lab", error)
+                logIncident("", "lab", error)
             }
         }
     }
@@ -150,15 +150,15 @@ package final class Supervisor {
     }
 
     private func heed(_ host: LabHost) {
-        for event in host.hardware.takeEvents() {
+        for event in host.hardware.consumeEvents() {
             switch event {
             case "reset watchdog": hostEnded(host, cause: "watchdog", staysOff: false)
             case "reset sysrq": hostEnded(host, cause: "sysrq", staysOff: false)
             case "off sysrq": hostEnded(host, cause: "sysrq", staysOff: true)
-            default: note(host.name, "watchdog", event)
+            default: logIncident(host.name, "watchdog", event)
             }
         }
-        _ = host.disk.takeEvents()
+        _ = host.disk.consumeEvents()
     }
 
     private func serve(_ client: LineConnection) {
@@ -220,6 +220,6 @@ package final class Supervisor {
             LabPoller.wait(for: 10)
         }
         LabCleanup.remove(plan)
-        note("", "lab", "the lab is down")
+        logIncident("", "lab", "the lab is down")
     }
 }

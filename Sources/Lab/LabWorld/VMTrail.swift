@@ -42,12 +42,12 @@ struct VMTrail: Sendable {
     }
 
     /// Adds the next write in landing order.
-    mutating func take(_ write: LoggedWrite) {
+    mutating func append(_ write: LoggedWrite) {
         precondition(write.landed >= lastLanded, "writes are taken in the order in which they landed")
         lastLanded = write.landed
         checkIdentity(write)
         checkCounter(write)
-        follow(write)
+        trackMigration(write)
         if recent.count >= 2 * VMTrail.recentCount { recent.removeFirst(VMTrail.recentCount) }
         recent.append(write)
     }
@@ -60,7 +60,7 @@ struct VMTrail: Sendable {
     }
 
     /// A live-migrated VM keeps its run id and may return, so each stay on a host counts as a run.
-    private mutating func follow(_ write: LoggedWrite) {
+    private mutating func trackMigration(_ write: LoggedWrite) {
         let record = write.record
         var stay = stays[record.run] ?? (write.path, 0)
         if guestsAreEmulated, stay.path != write.path { stay = (write.path, stay.count + 1) }

@@ -115,7 +115,7 @@ enum LargePool {
         let shared = ManagerSharedState(host: names[0], waker: try Waker())
         shared.publish(view)
         let pool = SavedPool(record, liveset: liveset, reports: byRow(reports))
-        if let outlook = PoolOutlook(pool, failuresToTolerate: 2) { shared.note(outlook) }
+        if let outlook = PoolOutlook(pool, failuresToTolerate: 2) { shared.store(outlook) }
         var router = ManagerRouter.make(shared)
         router.on(MetricsCommand.self) { command, _ in
             var text = MetricsText(isOpenMetrics: command.isOpenMetrics)

@@ -22,12 +22,12 @@ struct MeasuringPlan {
     init?(_ words: some Sequence<String>) {
         for word in words {
             let parts = word.split(separator: "=", maxSplits: 1).map(String.init)
-            guard parts.count == 2, take(parts[0], parts[1]) else { return nil }
+            guard parts.count == 2, parse(parts[0], parts[1]) else { return nil }
         }
         guard own.row < hostCount, end > start, start > 0 else { return nil }
     }
 
-    private mutating func take(_ name: String, _ value: String) -> Bool {
+    private mutating func parse(_ name: String, _ value: String) -> Bool {
         switch name {
         case "own": return set(&own, Int(value).flatMap { (0..<64).contains($0) ? HostIndex($0) : nil })
         case "hosts": return set(&hostCount, Int(value).flatMap { (2...64).contains($0) ? $0 : nil })

@@ -19,15 +19,15 @@ package struct RestartAssignment: Sendable {
         let hopeless = Set(load.homeless.filter { load.openHosts(for: $0).isEmpty }.map { load.vms[$0].name })
         let rest = hopeless.isEmpty ? load : load.without(hopeless)
         guard let (placed, kept) = Self.placeAll(rest, failures: failures, budget: budget) else {
-            take(Self.byOrder(load), of: load)
+            copyPlaces(Self.byOrder(load), of: load)
             return
         }
         keepsTolerance = kept == failures && hopeless.isEmpty
-        take(placed, of: rest)
+        copyPlaces(placed, of: rest)
         unplaced = load.inRestartOrder.map { load.vms[$0].name }.filter(hopeless.contains)
     }
 
-    private mutating func take(_ placed: PoolLoad, of load: PoolLoad) {
+    private mutating func copyPlaces(_ placed: PoolLoad, of load: PoolLoad) {
         for vm in load.inRestartOrder {
             hosts[load.vms[vm].name] = placed.homes[vm]
             if placed.homes[vm] == nil { unplaced.append(load.vms[vm].name) }

@@ -58,7 +58,7 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
     package var outlook: PoolOutlook? { content.withLock { $0.outlook } }
 
     /// Keeps what the planner says.
-    package func note(_ outlook: PoolOutlook) { content.withLock { $0.outlook = outlook } }
+    package func store(_ outlook: PoolOutlook) { content.withLock { $0.outlook = outlook } }
 
     /// Passes an operator's plan to the service loop; nil cancels it.
     package func send(_ plan: RearmingPlan?) {
@@ -148,9 +148,9 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
         for sleeper in sleepers { sleeper.wake() }
     }
 
-    package func takeWakeUp() -> Set<Int>? { content.withLock { $0.wakeUp.take() } }
+    package func consumeWakeUp() -> Set<Int>? { content.withLock { $0.wakeUp.take() } }
 
-    package func takeInbox(most count: Int) -> [HostRequest] {
+    package func consumeInbox(most count: Int) -> [HostRequest] {
         content.withLock { content in
             let changes = content.inbox.filter { $0.addressee == .master }
             let tasks = content.inbox.filter { $0.addressee != .master }
@@ -163,7 +163,7 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
 
     // MARK: For the service loop
 
-    package func takeRearmingPlans() -> [RearmingPlan?] {
+    package func consumeRearmingPlans() -> [RearmingPlan?] {
         content.withLock { exchange(&$0.rearmingPlans, with: []) }
     }
 

@@ -32,7 +32,7 @@ package final class WorkerPool<Outcome: Sendable> {
     }
 
     /// The outcomes since the last call.
-    package func takeOutcomes() -> [Outcome] {
+    package func consumeOutcomes() -> [Outcome] {
         mailbox.ended.withLock { exchange(&$0, with: []) }.map { job, outcome in
             // The join does not block for long, because the thread has done its last step.
             threads.removeValue(forKey: job)?.join()

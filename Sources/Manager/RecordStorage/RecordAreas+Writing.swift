@@ -75,7 +75,7 @@ extension RecordAreas where Authenticator: ~Copyable {
         }
         var stored = ownRecord
         area.reportLog.add(try payload.report.changes(since: area.payload?.report, coding), coding)
-        try stored.follow(payload.master, coding)
+        try stored.update(payload.master, coding)
         var logs = [area.reportLog] + stored.logs
         let head = try writeSegments(&logs, payload.master?.version, besides: taken, cleansAll: cleansAll)
         area.reportLog = logs[0]
@@ -122,7 +122,7 @@ extension RecordAreas where Authenticator: ~Copyable {
                 coding
             ) { batch in
                 let count = RecordHead.pageCount(for: batch.bytes.count)
-                let pages = Self.take(count, from: &free)
+                let pages = Self.allocate(count, from: &free)
                 writes.append((pages, batch.bytes))
                 missing += count - pages.count
                 return RecordHead.Segment(
@@ -151,7 +151,7 @@ extension RecordAreas where Authenticator: ~Copyable {
     }
 
     /// Takes the first run of pages that is long enough, or else the longest ones; fewer if `free` runs out.
-    private static func take(_ count: Int, from free: inout [Int]) -> [Int] {
+    private static func allocate(_ count: Int, from free: inout [Int]) -> [Int] {
         let runs = RecordHead.runs(free, step: 1).sorted { min($0.count, count) > min($1.count, count) }
         let pages = Array(runs.joined().prefix(count))
         free.removeAll(where: Set(pages).contains)

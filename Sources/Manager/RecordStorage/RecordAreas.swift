@@ -191,7 +191,7 @@ package final class RecordAreas<Authenticator: MessageAuthenticator & ~Copyable>
                 try log(listed[0], of: row, known: stored.logs[0]),
                 try log(listed[1], of: row, known: stored.logs[1]),
             ]
-            try stored.follow(logs, hostCount: areas.count, coding)
+            try stored.update(logs, hostCount: areas.count, coding)
         }
         guard stored.record?.version == version else {
             throw .malformed("it is not version \(version), as its head says")

@@ -7,7 +7,7 @@ struct StoredRecord {
     var logs = [ItemLog(), ItemLog()]
 
     /// Takes logs that were read.
-    mutating func follow(_ next: [ItemLog], hostCount: Int, _ coding: any RecordCoding) throws(RecordError) {
+    mutating func update(_ next: [ItemLog], hostCount: Int, _ coding: any RecordCoding) throws(RecordError) {
         let changes = next[0].changes(since: logs[0]).merging(next[1].changes(since: logs[1])) { $1 }
         if !changes.isEmpty {
             let changed = try PoolRecord(record, after: ItemChanges(changes, coding: coding))
@@ -18,7 +18,7 @@ struct StoredRecord {
     }
 
     /// Takes a record that is to be written.
-    mutating func follow(_ next: PoolRecord?, _ coding: any RecordCoding) throws(RecordError) {
+    mutating func update(_ next: PoolRecord?, _ coding: any RecordCoding) throws(RecordError) {
         guard let next else { return self = StoredRecord() }
         var parts: [[String: String]] = [[:], [:]]
         for (key, text) in try next.changes(since: record, coding) {

@@ -70,7 +70,7 @@ package struct NFSServer: Sendable {
         do {
             let stream = try TCPPort.connect(address, port, within: NFSServer.timeout)
             while let step = talk.step, goesOn(talk) {
-                try talk.take(exchange(talk.request(step), "\(step)", over: stream))
+                try talk.advance(exchange(talk.request(step), "\(step)", over: stream))
             }
             return nil
         } catch { return error as? NFSTakeOver.Failure ?? NFSTakeOver.Failure("\(error)") }

@@ -78,7 +78,7 @@ package struct NFSTakeOver: Sendable {
     }
 
     /// Reads the reply to `step`, and moves on to the next step.
-    package mutating func take(_ reply: [UInt8]) throws(Failure) {
+    package mutating func advance(_ reply: [UInt8]) throws(Failure) {
         guard let step else { return }
         var rest = XDR.words(reply.dropFirst(4))[...]
         func next(_ count: Int) throws(Failure) -> [UInt32] {

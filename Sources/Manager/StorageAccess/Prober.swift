@@ -87,7 +87,7 @@ package final class Prober<Subject: Hashable & Sendable, Finding: Sendable>: Sen
     }
 
     private func work(in lane: String, _ waker: Waker) {
-        while let (probe, batch, next) = takeWork(in: lane) {
+        while let (probe, batch, next) = nextWork(in: lane) {
             guard !batch.isEmpty else {
                 _ = waker.wait(until: next)
                 continue
@@ -107,7 +107,7 @@ package final class Prober<Subject: Hashable & Sendable, Finding: Sendable>: Sen
     }
 
     /// Nil ends the lane's thread.
-    private func takeWork(in lane: String) -> (Probe, [Subject], MonotonicInstant)? {
+    private func nextWork(in lane: String) -> (Probe, [Subject], MonotonicInstant)? {
         state.withLock { state in
             let (now, next) = (clock.now(), state.schedule.nextDue(in: lane))
             guard let probe = state.probe, next <= now + linger else {

@@ -24,7 +24,7 @@ final class AlertOutlets: AlertPort, Sendable {
 
     func show(_ event: EventReport) { history.append(event) }
     func runHooks(for event: EventReport) { hooks.push(event) }
-    func take(_ incidents: [Incident], isSender: Bool) { sender.take(incidents, isSender: isSender) }
+    func submit(_ incidents: [Incident], isSender: Bool) { sender.submit(incidents, isSender: isSender) }
 
     func log(_ event: EventReport) {
         guard let kind = EventKind(rawValue: event.name), let level = EventLevel(rawValue: event.level) else {

@@ -34,7 +34,7 @@ final class HookRunner: Sendable {
     func start() throws(SystemError) {
         _ = try PlatformThread.start(name: "hf-hooks") {
             while true {
-                while let event = self.take() { self.run(event) }
+                while let event = self.next() { self.run(event) }
                 _ = self.waker.wait(until: BootClock().now() + .seconds(60))
             }
         }
@@ -52,7 +52,7 @@ final class HookRunner: Sendable {
         waker.wake()
     }
 
-    private func take() -> EventReport? {
+    private func next() -> EventReport? {
         let (event, dropped) = state.withLock { state in
             defer { state.dropped = 0 }
             return (state.events.isEmpty ? nil : state.events.removeFirst(), state.dropped)

@@ -38,7 +38,9 @@ final class HostProbes: Sendable {
         audit.networks = status.networks.map { measure($0, status, own) }
         audit.storage = storage(status.statefile, own)
         let daemon = AdminClient(path: settings.paths.daemonSocket, timeout: .seconds(2))
-        if let figures = try? daemon.call(FiguresCommand()) { audit.take(figures, timing: status.timing) }
+        if let figures = try? daemon.call(FiguresCommand()) {
+            audit.recordDelays(figures, timing: status.timing)
+        }
         audit.warnings += status.warnings
         audit.utcOffsets = LocalTime.seasonalOffsets()
         audit.mirrorObstacle = BoundedCall.within(.seconds(5)) { DRBD.obstacle } ?? "LVM does not answer"

@@ -26,5 +26,5 @@ final class LinuxWork: WorkPort {
     }
 
     func cancel(call id: Int) { jobs.want(call: id, false) }
-    func takeResults() -> [ServiceJob.Result] { results.takeOutcomes() }
+    func consumeResults() -> [ServiceJob.Result] { results.consumeOutcomes() }
 }

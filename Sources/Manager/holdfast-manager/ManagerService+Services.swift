@@ -84,7 +84,7 @@ extension ManagerService {
                 let (isIdle, changes, begin) = (
                     shared.view.isIdle, shared.view.changeCount, BootClock().now()
                 )
-                ssh?.follow(shared.view)
+                ssh?.sync(shared.view)
                 if exchange(&planned, with: changes) != changes { plan(shared) }
                 duty.ran(from: begin, to: BootClock().now())
                 if isIdle { Heap.trim() }
@@ -107,7 +107,7 @@ extension ManagerService {
         )
         let failures = record.failuresToTolerateNow
         if let known = shared.outlook, known.pool == pool, known.failuresToTolerate == failures { return }
-        if let outlook = PoolOutlook(pool, failuresToTolerate: failures) { shared.note(outlook) }
+        if let outlook = PoolOutlook(pool, failuresToTolerate: failures) { shared.store(outlook) }
     }
 }
 

@@ -107,7 +107,7 @@ final class ManagerService {
         let loop = try begin(waker, failure)
         while true {
             let next = loop.turn()
-            monitoring?.followAlertSettings()
+            monitoring?.applyAlertSettings()
             if loop.ownsRecordArea, let store = unstartedStore.take() {
                 do throws(SystemError) { try startStore(store) } catch {
                     throw ManagerService.cannotStart(error)

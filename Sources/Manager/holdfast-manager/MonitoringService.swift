@@ -30,9 +30,9 @@ final class MonitoringService: Sendable {
     }
 
     /// Puts the alert settings of the newest pool record in force.
-    func followAlertSettings() {
+    func applyAlertSettings() {
         let newest = shared.view.record?.settings
-        alertSettings.withLock { if $0.follow(newest) { sender.use($0.settings) } }
+        alertSettings.withLock { if $0.update(newest) { sender.use($0.settings) } }
     }
 
     func addCommands(to router: inout AdminRouter) {

@@ -54,7 +54,7 @@ struct SSHAccess {
     }
 
     /// Trusts exactly the hosts of the pool; nothing changes before their reports have been read.
-    mutating func follow(_ view: ManagerView) {
+    mutating func sync(_ view: ManagerView) {
         guard view.readAt != nil, let core = view.core else { return }
         var keys: [String: SSHKeys] = [:]
         for (row, name) in view.hosts.enumerated() where !name.isEmpty {

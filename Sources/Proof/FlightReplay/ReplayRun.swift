@@ -117,19 +117,19 @@ struct ReplayRun {
     ) {
         defer { ground = status.leaseGround }
         guard let ended else {
-            note(segment.begunAt, "segment \(segment.number): \(sentences.restored(status))", show)
+            printLine(segment.begunAt, "segment \(segment.number): \(sentences.restored(status))", show)
             return
         }
         if ended.number + 1 != segment.number {
             outcome.brokenCount += 1
-            note(
+            printLine(
                 segment.begunAt,
                 "! segments between \(ended.number) and \(segment.number) are missing",
                 show
             )
         } else if ended.state != state {
             outcome.brokenCount += 1
-            note(
+            printLine(
                 segment.begunAt,
                 "! segment \(segment.number) does not begin with the state in which the previous one ended",
                 show
@@ -137,7 +137,7 @@ struct ReplayRun {
         }
     }
 
-    private func note(_ instant: MonotonicInstant, _ text: String, _ show: (String) -> Void) {
+    private func printLine(_ instant: MonotonicInstant, _ text: String, _ show: (String) -> Void) {
         guard !options.json else { return }
         show("\(ReplayTime.offset(instant - beginning))  \(text)")
     }

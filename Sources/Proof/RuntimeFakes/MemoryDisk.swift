@@ -51,7 +51,7 @@ public final class MemoryDisk {
         }
     }
 
-    func take(_ step: Character) -> Bool {
+    func perform(_ step: Character) -> Bool {
         journal?.append(step)
         time?.advance(latency)
         return !isLost
@@ -119,7 +119,7 @@ public struct MemoryStatefile: StatefilePort {
         step: Character
     ) -> WriteOutcome {
         precondition(byteCount == place.count, "a record is written whole and to its own place")
-        guard disk.take(step) else { return .failed }
+        guard disk.perform(step) else { return .failed }
         let written = disk.tearsWrites ? byteCount / 2 : byteCount
         record.withBytes(in: 0..<written) { bytes in
             for index in bytes.indices { disk.bytes[place.lowerBound + index] = bytes[index] }
@@ -131,7 +131,7 @@ public struct MemoryStatefile: StatefilePort {
         -> Bool
     {
         precondition(byteCount == place.count, "an area is read whole")
-        guard disk.take(step) else { return false }
+        guard disk.perform(step) else { return false }
         area.withMutableBytes(in: 0..<byteCount) { bytes in
             for index in bytes.indices { bytes[index] = disk.bytes[place.lowerBound + index] }
         }

@@ -56,7 +56,7 @@ public final class MemoryNetwork {
         queues[host.row].count += 1
     }
 
-    func take(for host: HostIndex, into bytes: inout MutableSpan<UInt8>) -> ReceivedDatagram? {
+    func receive(for host: HostIndex, into bytes: inout MutableSpan<UInt8>) -> ReceivedDatagram? {
         guard queues[host.row].count > 0 else { return nil }
         let place = queues[host.row].first
         let start = place * MemoryNetwork.datagramBytes
@@ -94,6 +94,6 @@ public struct MemoryTransport: HeartbeatTransport {
     }
     /// Takes the next datagram.
     public mutating func receive(into bytes: inout MutableSpan<UInt8>) -> ReceivedDatagram? {
-        network.take(for: own, into: &bytes)
+        network.receive(for: own, into: &bytes)
     }
 }

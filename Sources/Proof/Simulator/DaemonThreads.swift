@@ -21,7 +21,7 @@ final class WokenThreads: Sendable {
     func insert(_ threads: DaemonThreads) { bits.bitwiseOr(threads.rawValue, ordering: .relaxed) }
 
     /// Returns the woken threads and clears the set.
-    func takeAll() -> DaemonThreads {
+    func consumeAll() -> DaemonThreads {
         guard bits.load(ordering: .relaxed) != 0 else { return [] }
         return DaemonThreads(rawValue: bits.exchange(0, ordering: .relaxed))
     }

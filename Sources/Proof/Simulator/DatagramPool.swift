@@ -71,7 +71,7 @@ final class DatagramPool {
     }
 
     /// Delivers a datagram and frees its entry.
-    func take(_ place: Int, into bytes: inout MutableSpan<UInt8>) -> ReceivedDatagram {
+    func deliver(_ place: Int, into bytes: inout MutableSpan<UInt8>) -> ReceivedDatagram {
         let facts = facts[place]
         let start = place * room
         arena.copy(start..<start + min(facts.byteCount, bytes.count), into: &bytes)

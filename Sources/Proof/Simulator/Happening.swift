@@ -244,7 +244,7 @@ package struct Trace: Sendable {
         return hash
     }
 
-    mutating func note(_ what: Happening, on host: HostIndex, at time: Int64) {
+    mutating func record(_ what: Happening, on host: HostIndex, at time: Int64) {
         if entries.count >= Trace.limit {
             dropped = Trace.hash(entries[..<(Trace.limit / 2)], after: dropped)
             entries.removeFirst(Trace.limit / 2)

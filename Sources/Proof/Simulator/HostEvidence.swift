@@ -11,13 +11,13 @@ struct HostEvidence: BitwiseCopyable, Sendable {
     /// The host was acting as master when it froze, so it executes its pending decision when it resumes.
     var actsInHand = false
 
-    mutating func note(_ run: RunNonce, _ sequence: UInt64, at now: MonotonicInstant) {
+    mutating func record(_ run: RunNonce, _ sequence: UInt64, at now: MonotonicInstant) {
         nonce = run
         sent[Int(sequence % 256)] = now
     }
 
     /// Records an echo when a peer composes it; a late arrival cannot make it any newer.
-    mutating func take(_ echo: Echo) {
+    mutating func apply(_ echo: Echo) {
         guard echo.nonce == nonce else { return }
         newestPromise = max(newestPromise, sent[Int(echo.sequence % 256)])
     }

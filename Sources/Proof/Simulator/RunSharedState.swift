@@ -28,7 +28,7 @@ final class RunSharedState {
 
     func receive(_ datagram: Int) { inbox.append(datagram) }
 
-    func takeDatagram() -> Int? { inbox.popFirst() }
+    func nextDatagram() -> Int? { inbox.popFirst() }
 }
 
 /// A socket's receive buffer, which holds up to `limit` datagrams.

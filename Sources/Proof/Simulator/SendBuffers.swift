@@ -45,7 +45,7 @@ struct SendBuffers: Sendable {
     }
 
     /// The receiver is there: the kernel knows its address.
-    mutating func noteAnswer(_ network: Int, from sender: HostIndex, to peer: HostIndex) {
+    mutating func recordAnswer(_ network: Int, from sender: HostIndex, to peer: HostIndex) {
         let place = (network * hostCount + sender.row) * hostCount + peer.row
         if waits[place].knownUntil != 0 { waits[place].knownUntil = 0 }
     }

@@ -25,8 +25,8 @@ struct SimulatedTransport: HeartbeatTransport {
     }
 
     mutating func receive(into bytes: inout MutableSpan<UInt8>) -> ReceivedDatagram? {
-        guard let datagram = shared.takeDatagram() else { return nil }
-        return unsafe world.take(datagram, at: host, into: &bytes)
+        guard let datagram = shared.nextDatagram() else { return nil }
+        return unsafe world.receive(datagram, at: host, into: &bytes)
     }
 }
 
@@ -59,7 +59,7 @@ struct SimulatedRounds: RoundPort {
 
     mutating func release() {
         shared.round = .idle
-        unsafe world.noteRoundTaken(host, shared.result)
+        unsafe world.recordRoundTaken(host, shared.result)
     }
 }
 
@@ -78,7 +78,7 @@ struct SimulatedSink: OrderSink {
     mutating func permitIsolation(until end: MonotonicInstant) { sink.permitIsolation(until: end) }
 
     mutating func keepGateOpen(until end: MonotonicInstant) {
-        unsafe world.noteOpenGate(host, until: end)
+        unsafe world.recordOpenGate(host, until: end)
         sink.keepGateOpen(until: end)
     }
 
@@ -92,7 +92,7 @@ struct SimulatedSink: OrderSink {
     }
 
     mutating func selfFence(_ reason: SelfFenceReason) {
-        unsafe world.note(.selfFence(reason), on: host)
+        unsafe world.addToTrace(.selfFence(reason), on: host)
         sink.selfFence(reason)
     }
 

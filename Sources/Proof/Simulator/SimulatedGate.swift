@@ -32,11 +32,11 @@ final class SimulatedGate: GateBarriers {
 
     private func changed() {
         world.checkGate(of: host)
-        followPath()
+        syncPath()
     }
 
     /// The kernel's own packets have no mark, so a closed gate cuts a statefile that lies behind it.
-    fileprivate func followPath() {
+    fileprivate func syncPath() {
         guard world.settings.storage.isBehindKernel, exchange(&cutsPath, with: isClosed) != cutsPath else {
             return
         }
@@ -61,11 +61,11 @@ extension World {
     /// Runs the shipped monitor; it stands still with the engine.
     func gateTurn(_ host: SimulatedHost) {
         guard let gate = host.gate, let run = host.run else { return }
-        followOutages(.isolated)
-        gate.followPath()
+        trackOutages(.isolated)
+        gate.syncPath()
         var next = host.now + .milliseconds(100)
         if !run.isFrozen(.engine, at: time), !run.isStoppedAtOrder {
-            if !hasManagers { run.guestLedger.take(gate.passage) }
+            if !hasManagers { run.guestLedger.setPassage(gate.passage) }
             var monitor = run.gateMonitor
             let passage = run.guestLedger.settledPassage
             next = monitor.turn(gate, passage: passage, passesHeartbeats: true, now: host.now) { holds in
@@ -100,13 +100,13 @@ extension World {
         guard let gate = host.gate, gate.hasFilter else { return }
         guard !gate.hasSeal else {
             if isFilter { gate.hasFilter = false } else { gate.hasSeal = false }
-            return note(.fault(.barrierLost, nil), on: host)
+            return addToTrace(.fault(.barrierLost, nil), on: host)
         }
         guard isFilter, !gate.isClosed, let run = host.run, !run.isFrozen(.engine, at: time),
             !run.isStoppedAtOrder
         else { return }
         gate.hasFilter = false
-        note(.fault(.barrierLost, nil), on: host)
+        addToTrace(.fault(.barrierLost, nil), on: host)
         gateTurn(host)
     }
 
@@ -142,7 +142,7 @@ extension World {
     }
 
     /// Nobody relies on the gate once a new life gets its lease, if the dead life has left nothing behind.
-    func noteLeaseBehindGate(_ host: SimulatedHost) {
+    func recordLeaseBehindGate(_ host: SimulatedHost) {
         guard !mayWrite(host), host.number > oracle.certifiedUpTo[host.index.row] else { return }
         host.gate?.isReliedOn = false
     }
@@ -154,7 +154,7 @@ extension World {
     /// Notes that the gate stays open without a lease ([GATE-6]).
     ///
     /// No VM starts without a lease, so a host without VMs is no danger until its next lease.
-    func noteOpenGate(_ host: SimulatedHost, until end: MonotonicInstant) {
+    func recordOpenGate(_ host: SimulatedHost, until end: MonotonicInstant) {
         host.run?.openUntil = end
         if guestsSeen(on: host).isEmpty { host.dangerous = nil }
     }

@@ -25,7 +25,7 @@ extension World {
             clone.changes = SimulatedChangePort(of: clone, files.inUse, pool, in: self)
         }
         clones.append(clone)
-        note(.cloned(reachesOnlyStorage: reachesOnlyStorage), on: original)
+        addToTrace(.cloned(reachesOnlyStorage: reachesOnlyStorage), on: original)
         givePower(clone)
     }
 
@@ -33,7 +33,7 @@ extension World {
     package func removeClones(of hosts: HostSet = HostSet(bits: .max)) {
         for clone in clones where clone.hasPower && hosts.contains(clone.index) {
             losePower(clone)
-            note(.cloneRemoved, on: self.hosts[clone.index.row])
+            addToTrace(.cloneRemoved, on: self.hosts[clone.index.row])
         }
     }
 

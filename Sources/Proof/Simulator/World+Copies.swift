@@ -13,7 +13,7 @@ extension World {
         guard let snapshot, let first = hosts.first else { return }
         disk.becomeLike(snapshot)
         for row in hosts.indices { oracle.isBallotLost[row] = true }
-        note(.fault(.statefileRestored, nil), on: first)
+        addToTrace(.fault(.statefileRestored, nil), on: first)
     }
 
     /// The paths of these hosts lead to a copy of the statefile from now on, the same for all of them.
@@ -21,7 +21,7 @@ extension World {
         let copy = SharedDisk(copyOf: disk)
         for host in hosts where rows.contains(host.index) {
             host.copy = copy
-            note(.fault(.statefileDivided, nil), on: host)
+            addToTrace(.fault(.statefileDivided, nil), on: host)
         }
     }
 
@@ -29,7 +29,7 @@ extension World {
     package func uniteStatefile(_ rows: HostSet) {
         for host in hosts where rows.contains(host.index) && host.copy != nil {
             host.copy = nil
-            note(.fault(.statefileUnited, nil), on: host)
+            addToTrace(.fault(.statefileUnited, nil), on: host)
         }
     }
 }

@@ -16,7 +16,7 @@ extension World {
             )
         }
         host.runNumber &+= 1
-        note(.daemonStarted, on: host)
+        addToTrace(.daemonStarted, on: host)
         var start = EngineStart(boot: host.boot, nonce: RunNonce(random.next() | 1), persisted: host.file)
         start.selfFences = host.selfFencesInRow
         start.isPersistedReadable = !host.isFileSpoilt
@@ -59,7 +59,7 @@ extension World {
         leaveOperationsBehind(host, run)
         settlePersists(host, run)
         keepReached(of: run)
-        while let datagram = run.shared.takeDatagram() { datagrams.drop(datagram) }
+        while let datagram = run.shared.nextDatagram() { datagrams.drop(datagram) }
         host.runNumber &+= 1
         host.descriptorKept = settings.hosts.keepsDescriptor && run.shared.isDeviceOpen
         host.wasDisarmed = run.fenceLink.phase == .unstoppable
@@ -110,7 +110,7 @@ extension World {
         guard let run = host.run, let record = run.persisting else { return }
         let succeeded = !host.persistFails && !host.persistsFail
         host.persistFails = false
-        note(.persisted(record, succeeded: succeeded), on: host)
+        addToTrace(.persisted(record, succeeded: succeeded), on: host)
         if succeeded {
             writeFile(of: host, record)
             return answerPersist(host, run, record, succeeded: true)
@@ -149,7 +149,7 @@ extension World {
     private func writeFile(of host: SimulatedHost, _ record: PersistedIncarnation) {
         host.file = record
         (host.isFileSpoilt, host.isFileOwn) = (false, true)
-        if record.mark == .spent { noteSpent(host, record.number) }
+        if record.mark == .spent { recordSpent(host, record.number) }
     }
 
     // MARK: Guest stopper
@@ -175,7 +175,7 @@ extension World {
             host.dangerous = nil
             oracle.guestsProvenStopped[host.index.row] = host.number
         }
-        note(.guestsStopped(proven: proven), on: host)
+        addToTrace(.guestsStopped(proven: proven), on: host)
         host.run?.engineLink.post(.guestsStopped(proven: proven), by: .guestStopper)
     }
 }

@@ -26,7 +26,7 @@ extension World {
     ///
     /// The I/O in flight gets no answer, and a write may still land later. The next I/O uses a new session.
     package func loseSession(of host: Int) {
-        note(.fault(.sessionLost, nil), on: hosts[host])
+        addToTrace(.fault(.sessionLost, nil), on: hosts[host])
         abandonCurrent(of: hosts[host])
         settle(hosts[host])
     }
@@ -43,19 +43,19 @@ extension World {
     /// The next write of this host that reaches the disk tears, and is answered with an error.
     package func tearNextWrite(of host: Int) {
         hosts[host].nextIO.tearsWrite = true
-        note(.fault(.writeTears, nil), on: hosts[host])
+        addToTrace(.fault(.writeTears, nil), on: hosts[host])
     }
 
     /// The next write of this host that reaches the disk fails and leaves nothing behind.
     package func failNextWrite(of host: Int) {
         hosts[host].nextIO.failsWrite = true
-        note(.fault(.writeFails, nil), on: hosts[host])
+        addToTrace(.fault(.writeFails, nil), on: hosts[host])
     }
 
     /// The next read of this host that reaches the disk fails.
     package func failNextRead(of host: Int) {
         hosts[host].nextIO.failsRead = true
-        note(.fault(.readFails, nil), on: hosts[host])
+        addToTrace(.fault(.readFails, nil), on: hosts[host])
     }
 
     // MARK: The medium
@@ -63,12 +63,12 @@ extension World {
     /// The slot of this host on the disk becomes unreadable until it is written again.
     package func spoilSlot(of host: Int, _ verdict: SlotReading.Verdict = .torn) {
         spoil(hosts[host], verdict)
-        note(.fault(.slotSpoilt, nil), on: hosts[host])
+        addToTrace(.fault(.slotSpoilt, nil), on: hosts[host])
     }
 
     /// A ballot sub-block of this host that does not hold its newest record becomes unreadable.
     package func spoilOldBallot(of host: Int) {
         spoilOldSubBlock(hosts[host])
-        note(.fault(.ballotSpoilt, nil), on: hosts[host])
+        addToTrace(.fault(.ballotSpoilt, nil), on: hosts[host])
     }
 }

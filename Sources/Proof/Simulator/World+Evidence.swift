@@ -4,13 +4,13 @@ import PoolModel
 /// Checks the hosts' claims against what the world observed, which is more exact than their own reports.
 extension World {
     /// Records the identity and the promises in `oracle.heartbeat`, which `host` has just sent.
-    func noteEvidence(of host: SimulatedHost, at now: MonotonicInstant) {
-        host.evidence.note(oracle.heartbeat.incarnation.nonce, oracle.heartbeat.sequence, at: now)
+    func recordEvidence(of host: SimulatedHost, at now: MonotonicInstant) {
+        host.evidence.record(oracle.heartbeat.incarnation.nonce, oracle.heartbeat.sequence, at: now)
         for row in 0..<settings.hostCount {
             let echo = oracle.heartbeat.echoes[HostIndex(row)]
             guard echo.kind == .grant || echo.kind == .allLost else { continue }
-            hosts[row].evidence.take(echo)
-            for clone in clones where clone.index.row == row { clone.evidence.take(echo) }
+            hosts[row].evidence.apply(echo)
+            for clone in clones where clone.index.row == row { clone.evidence.apply(echo) }
         }
     }
 

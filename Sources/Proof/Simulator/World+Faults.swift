@@ -88,7 +88,7 @@ extension World {
         for host in hosts { givePower(host) }
         for host in hosts.indices where hosts[host].phase == .leaving { request(.stay, of: host) }
         restartLeft()
-        if let first = hosts.first { note(.fault(.healed, nil), on: first) }
+        if let first = hosts.first { addToTrace(.fault(.healed, nil), on: first) }
     }
 
     /// Restarts the daemons of the hosts that left cleanly.

@@ -7,7 +7,7 @@ extension World {
     /// Opens the device, which always arms and feeds it.
     func openDevice(of host: SimulatedHost, _ shared: RunSharedState, timeout: TimeSpan) -> WatchdogOutcome {
         if host.watchdogFails {
-            note(.watchdogOpened(false), on: host)
+            addToTrace(.watchdogOpened(false), on: host)
             return .failed
         }
         if !shared.isDeviceOpen { checkOpening(host) }
@@ -17,7 +17,7 @@ extension World {
         host.watchdog.isArmed = true
         shared.isDeviceOpen = true
         restartCountdown(host)
-        note(.watchdogOpened(true), on: host)
+        addToTrace(.watchdogOpened(true), on: host)
         return .opened(readBack: host.watchdog.timeout)
     }
 
@@ -26,7 +26,7 @@ extension World {
         restartCountdown(host)
         checkFeed(host)
         if settings.tracesChatter {
-            note(.fed(leaseLeft: (host.run?.leaseEnd ?? host.now) - host.now), on: host)
+            addToTrace(.fed(leaseLeft: (host.run?.leaseEnd ?? host.now) - host.now), on: host)
         }
         return true
     }
@@ -38,7 +38,7 @@ extension World {
         if host.hasNoWayOut { return .staysArmed }
         host.watchdog.isArmed = false
         shared.isDeviceOpen = false
-        note(.disarmed(permit.ground), on: host)
+        addToTrace(.disarmed(permit.ground), on: host)
         return .disarmed
     }
 

@@ -7,25 +7,25 @@ extension World {
     /// Disables sysrq on this host, so a self-fence has to wait for the watchdog.
     package func breakSysrq(_ host: Int) {
         hosts[host].sysrqBroken = true
-        note(.fault(.sysrqBroken, nil), on: hosts[host])
+        addToTrace(.fault(.sysrqBroken, nil), on: hosts[host])
     }
 
     /// Sysrq works again on this host.
     package func mendSysrq(_ host: Int) {
         hosts[host].sysrqBroken = false
-        note(.fault(.sysrqMended, nil), on: hosts[host])
+        addToTrace(.fault(.sysrqMended, nil), on: hosts[host])
     }
 
     /// Sets whether opening this host's watchdog fails.
     package func failWatchdog(_ host: Int, _ fails: Bool = true) {
         hosts[host].watchdogFails = fails
-        note(.fault(.watchdogFails, nil), on: hosts[host])
+        addToTrace(.fault(.watchdogFails, nil), on: hosts[host])
     }
 
     /// Sets whether feeding this host's watchdog fails; the countdown continues.
     package func failFeeds(_ host: Int, _ fails: Bool = true) {
         hosts[host].feedsFail = fails
-        note(.fault(.feedsFail, nil), on: hosts[host])
+        addToTrace(.fault(.feedsFail, nil), on: hosts[host])
     }
 
     /// Makes this host's watchdog use `timeout` instead of the requested one.
@@ -46,25 +46,25 @@ extension World {
     /// The next write of this host's incarnation file fails.
     package func failNextPersist(_ host: Int) {
         hosts[host].persistFails = true
-        note(.fault(.persistFails, nil), on: hosts[host])
+        addToTrace(.fault(.persistFails, nil), on: hosts[host])
     }
 
     /// Sets whether every write of this host's incarnation file fails, as on a full disk.
     package func failPersists(_ host: Int, _ fail: Bool = true) {
         hosts[host].persistsFail = fail
-        note(.fault(.persistFails, nil), on: hosts[host])
+        addToTrace(.fault(.persistFails, nil), on: hosts[host])
     }
 
     /// The incarnation file of this host cannot be read, until it is written again.
     package func spoilOwnFile(_ host: Int) {
         hosts[host].isFileSpoilt = true
-        note(.fault(.ownFileSpoilt, nil), on: hosts[host])
+        addToTrace(.fault(.ownFileSpoilt, nil), on: hosts[host])
     }
 
     /// The state directory of this host is gone: its incarnation file is missing, until it is written again.
     package func loseOwnFile(_ host: Int) {
         hosts[host].file = nil
-        note(.fault(.ownFileLost, nil), on: hosts[host])
+        addToTrace(.fault(.ownFileLost, nil), on: hosts[host])
     }
 
     // MARK: Clock

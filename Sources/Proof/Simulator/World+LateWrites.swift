@@ -58,7 +58,7 @@ extension World {
             case .stalled: .storageStalls
             case .erroring: .storageErrors
             }
-        note(.fault(word, nil), on: host)
+        addToTrace(.fault(word, nil), on: host)
         guard state != .stalled else { return }
         let waiting = host.held
         host.held.removeAll(keepingCapacity: true)

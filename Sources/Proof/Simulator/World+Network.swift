@@ -14,14 +14,14 @@ extension World {
         over network: Int
     ) -> SendOutcome {
         // The loop sends a heartbeat to the lowest row first, over network 0 first.
-        if network == 0, peer == all.without(host.index).first { noteSend(host, bytes) }
+        if network == 0, peer == all.without(host.index).first { recordSend(host, bytes) }
         guard !host.unknownAddresses.contains(peer) else { return .noAddress }
         let room = SendRoom.ofSocket
         guard !fabric.buffers.isFull(network, of: host.index, room: room, at: time) else { return .full }
         if !hosts[peer.row].isUp || fabric.isCut(network, from: host.index, to: peer) {
             fabric.buffers.hold(bytes.count, network, from: host.index, to: peer, at: time)
         } else {
-            fabric.buffers.noteAnswer(network, from: host.index, to: peer)
+            fabric.buffers.recordAnswer(network, from: host.index, to: peer)
         }
         let manners = settings.network
         if random.oneIn(manners.forgesOneIn) { forgeByChance(to: peer) }
@@ -99,12 +99,12 @@ extension World {
         }
     }
 
-    private func noteSend(_ host: SimulatedHost, _ bytes: Span<UInt8>) {
+    private func recordSend(_ host: SimulatedHost, _ bytes: Span<UInt8>) {
         guard heartbeatCodec.decodeAuthentic(bytes, into: &oracle.heartbeat) else {
             return broken("WIRE", "\(host.index) sends what no host can read")
         }
         if settings.tracesChatter {
-            note(.sent(sequence: oracle.heartbeat.sequence, oracle.heartbeat.epoch), on: host)
+            addToTrace(.sent(sequence: oracle.heartbeat.sequence, oracle.heartbeat.epoch), on: host)
         }
         checkSend(host)
         if oracle.heartbeat.sequence % 4 == 0 { archive.record(bytes, of: host.index, &random) }
@@ -121,23 +121,23 @@ extension World {
     }
 
     /// The engine loop takes a datagram out of its socket's buffer.
-    func take(_ datagram: Int, at host: SimulatedHost, into bytes: inout MutableSpan<UInt8>)
+    func receive(_ datagram: Int, at host: SimulatedHost, into bytes: inout MutableSpan<UInt8>)
         -> ReceivedDatagram
     {
         if datagrams.isGenuine(datagram) {
             host.lastReceive = host.now
-            if settings.tracesChatter || account.forecast != nil { noteReceipt(of: datagram, host) }
+            if settings.tracesChatter || account.forecast != nil { recordReceipt(of: datagram, host) }
         }
-        return datagrams.take(datagram, into: &bytes)
+        return datagrams.deliver(datagram, into: &bytes)
     }
 
-    private func noteReceipt(of datagram: Int, _ host: SimulatedHost) {
+    private func recordReceipt(of datagram: Int, _ host: SimulatedHost) {
         let isReadable = datagrams.withBytes(of: datagram) { bytes in
             heartbeatCodec.decodeAuthentic(bytes, into: &oracle.heartbeat)
         }
         guard isReadable else { return }
         postponeForecast(hearing: oracle.heartbeat.sender)
         guard settings.tracesChatter else { return }
-        note(.received(oracle.heartbeat.sender, sequence: oracle.heartbeat.sequence), on: host)
+        addToTrace(.received(oracle.heartbeat.sender, sequence: oracle.heartbeat.sequence), on: host)
     }
 }

@@ -9,37 +9,37 @@ extension World {
     /// The network cables of this host are pulled: nothing gets in or out, the carrier is gone.
     package func cutNetwork(of host: Int) {
         for network in 0..<fabric.networkCount { isolate(host, network, carrierGone: true) }
-        note(.fault(.networkCut, nil), on: hosts[host])
+        addToTrace(.fault(.networkCut, nil), on: hosts[host])
     }
 
     /// One network cable of this host is pulled.
     package func cutNetwork(_ network: Int, of host: Int) {
         isolate(host, network, carrierGone: true)
-        note(.fault(.networkCut, nil), on: hosts[host])
+        addToTrace(.fault(.networkCut, nil), on: hosts[host])
     }
 
     /// Nothing gets in or out, but the carrier stays: a switch that forwards nothing.
     package func silenceNetwork(of host: Int) {
         for network in 0..<fabric.networkCount { isolate(host, network, carrierGone: false) }
-        note(.fault(.networkSilent, nil), on: hosts[host])
+        addToTrace(.fault(.networkSilent, nil), on: hosts[host])
     }
 
     /// Nothing gets in or out over one network, but the carrier stays.
     package func silenceNetwork(_ network: Int, of host: Int) {
         isolate(host, network, carrierGone: false)
-        note(.fault(.networkSilent, nil), on: hosts[host])
+        addToTrace(.fault(.networkSilent, nil), on: hosts[host])
     }
 
     /// The network of this host works again, in every direction.
     package func healNetwork(of host: Int) {
         for network in 0..<fabric.networkCount { connect(host, network) }
-        note(.fault(.networkBack, nil), on: hosts[host])
+        addToTrace(.fault(.networkBack, nil), on: hosts[host])
     }
 
     /// One network of this host works again, in every direction.
     package func healNetwork(_ network: Int, of host: Int) {
         connect(host, network)
-        note(.fault(.networkBack, nil), on: hosts[host])
+        addToTrace(.fault(.networkBack, nil), on: hosts[host])
     }
 
     /// The whole heartbeat network is gone: every switch is dead, every carrier with it.
@@ -96,7 +96,7 @@ extension World {
     /// Datagrams from one host to another are lost on one network.
     package func cutLink(_ network: Int, from sender: Int, to receiver: Int) {
         fabric.setCut(network, from: HostIndex(sender), to: HostIndex(receiver), true)
-        note(.fault(.linkCut, HostIndex(receiver)), on: hosts[sender])
+        addToTrace(.fault(.linkCut, HostIndex(receiver)), on: hosts[sender])
     }
 
     /// Datagrams from one host to another arrive again.
@@ -107,7 +107,7 @@ extension World {
     /// Datagrams from one host to another arrive again on one network.
     package func healLink(_ network: Int, from sender: Int, to receiver: Int) {
         fabric.setCut(network, from: HostIndex(sender), to: HostIndex(receiver), false)
-        note(.fault(.linkBack, HostIndex(receiver)), on: hosts[sender])
+        addToTrace(.fault(.linkBack, HostIndex(receiver)), on: hosts[sender])
     }
 
     /// Neither of the two hears the other.
@@ -125,12 +125,12 @@ extension World {
     /// Queues all further datagrams from one host to another; none is lost.
     package func clogLink(from sender: Int, to receiver: Int) {
         fabric.clogged[sender].insert(HostIndex(receiver))
-        note(.fault(.linkClogged, HostIndex(receiver)), on: hosts[sender])
+        addToTrace(.fault(.linkClogged, HostIndex(receiver)), on: hosts[sender])
     }
 
     /// All datagrams that wait between the two arrive at once.
     package func unclogLink(from sender: Int, to receiver: Int) {
-        note(.fault(.linkUnclogged, HostIndex(receiver)), on: hosts[sender])
+        addToTrace(.fault(.linkUnclogged, HostIndex(receiver)), on: hosts[sender])
         release(from: HostIndex(sender), to: HostIndex(receiver))
     }
 
@@ -158,13 +158,13 @@ extension World {
     /// Corrupts the next `count` datagrams from one host to another.
     package func corruptDatagrams(from sender: Int, to receiver: Int, count: Int = 1) {
         fabric.corrupting.append(Corruption(sender: sender, receiver: receiver, count: count))
-        note(.fault(.datagramsCorrupted, HostIndex(receiver)), on: hosts[sender])
+        addToTrace(.fault(.datagramsCorrupted, HostIndex(receiver)), on: hosts[sender])
     }
 
     /// Somebody who has no key sends `receiver` a datagram in the name of `sender`.
     package func forgeDatagram(_ forgery: Forgery, as sender: Int, to receiver: Int) {
         forge(forgery, as: HostIndex(sender), to: HostIndex(receiver))
-        note(.fault(.datagramForged, HostIndex(sender)), on: hosts[receiver])
+        addToTrace(.fault(.datagramForged, HostIndex(sender)), on: hosts[receiver])
     }
 
     /// Replays earlier datagrams of `sender` to `receiver`, including those of former lives.
@@ -172,7 +172,7 @@ extension World {
     /// False when none was recorded yet.
     @discardableResult
     package func replayDatagrams(of sender: Int, to receiver: Int, count: Int = 1) -> Bool {
-        note(.fault(.datagramsReplayed, HostIndex(sender)), on: hosts[receiver])
+        addToTrace(.fault(.datagramsReplayed, HostIndex(sender)), on: hosts[receiver])
         for _ in 0..<count where !replay(of: HostIndex(sender), to: HostIndex(receiver)) { return false }
         return true
     }

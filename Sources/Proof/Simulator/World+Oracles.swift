@@ -72,7 +72,7 @@ extension World {
 
     func checkRenewal(_ host: SimulatedHost, until: MonotonicInstant) {
         guard let run = host.run, !run.isFencing else { return }
-        if run.leaseEnd == nil { note(.firstLease, on: host) }
+        if run.leaseEnd == nil { addToTrace(.firstLease, on: host) }
         if let end = run.openUntil.take(), until < end {
             broken("GATE-6", "the gate of \(host.index) may stay open until \(end), beyond its lease")
         }
@@ -99,14 +99,14 @@ extension World {
         if !host.watchdog.isArmed, host.view.state != .disabled {
             broken("SAFE-4", "\(host.index) renews its lease without an armed watchdog")
         }
-        noteLeaseBehindGate(host)
+        recordLeaseBehindGate(host)
         if host.view.state != .disabled { host.dangerous = host.number }
     }
 
     /// The engine has taken the result of a round, and its orders are still to come.
-    func noteRoundTaken(_ host: SimulatedHost, _ result: RoundResult) {
+    func recordRoundTaken(_ host: SimulatedHost, _ result: RoundResult) {
         let good = result.slotWrite == .succeeded && result.slotsRead
-        if settings.tracesChatter { note(.roundEnded(id: result.id, good: good), on: host) }
+        if settings.tracesChatter { addToTrace(.roundEnded(id: result.id, good: good), on: host) }
         if result.slotWrite == .succeeded, let slot = host.run?.shared.request.slot {
             host.acknowledged = AcknowledgedSlot(vouches: slot.vouches, ballotInstance: slot.ballotInstance)
         }

@@ -14,7 +14,7 @@ extension World {
         if oracle.heartbeat.phase.isTombstone { checkTombstone(host, oracle.heartbeat.incarnation.number) }
         let now = host.now
         let areLate = host.run?.shared.ordersAreLate ?? false
-        noteEvidence(of: host, at: now)
+        recordEvidence(of: host, at: now)
         if !areLate { checkCarriedMaster(host, at: now) }
         for row in 0..<settings.hostCount where oracle.heartbeat.echoes[HostIndex(row)].kind == .grant {
             let peer = HostIndex(row)
@@ -106,25 +106,25 @@ extension World {
     }
 
     /// [INC-1]: no run holds a lease under a number that is spent.
-    func noteSpent(_ host: SimulatedHost, _ number: IncarnationNumber) {
+    func recordSpent(_ host: SimulatedHost, _ number: IncarnationNumber) {
         if host.guests == 0, host.dangerous == number { host.dangerous = nil }
     }
 
     // MARK: Landing
 
-    func noteSlotLanding(_ host: SimulatedHost, isLate: Bool) {
+    func recordSlotLanding(_ host: SimulatedHost, isLate: Bool) {
         if isLate { reviseForecast(atLateWriteOf: host) }
         guard isLate || settings.tracesChatter else { return }
         let landed = disk(of: host).slot(of: host.index).slot
-        note(.slotLanded(sequence: landed.sequence, landed.phase, landed.epoch), on: host)
+        addToTrace(.slotLanded(sequence: landed.sequence, landed.phase, landed.epoch), on: host)
     }
 
     /// The bytes of a ballot sub-block have changed on the medium.
-    func noteBallotLanding(_ host: SimulatedHost, subBlock: Int) {
+    func recordBallotLanding(_ host: SimulatedHost, subBlock: Int) {
         let record = disk(of: host).ballotChanged(of: host.index, subBlock: subBlock)
         checkBallotOnDisk(of: host.index)
         guard let record else { return }
-        note(
+        addToTrace(
             .ballotLanded(
                 subBlock: subBlock,
                 record.instance,

@@ -23,7 +23,7 @@ extension World {
         // Half of the boots were long ago.
         if settings.hosts.areCountersAged, random.oneIn(2) { host.clock.offset += World.longUptime }
         host.clock.partsPerMillion = settings.hosts.clocksDiffer ? Int64(random.below(1001)) - 500 : 0
-        note(.booted, on: host)
+        addToTrace(.booted, on: host)
         if settings.hosts.gated.contains(host.index) { host.gate = SimulatedGate(of: host, in: self) }
         if settings.storage.isBehindKernel { setPath(host, host.cable) }
         dropStaleLocks(of: host.index.row)
@@ -50,7 +50,7 @@ extension World {
         if host.place < hosts.count { fencing.switchedOff[host.index.row] = nil }
         guard host.hasPower else { return }
         forecastDeath(of: host)
-        note(.poweredOff, on: host)
+        addToTrace(.poweredOff, on: host)
         host.hasPower = false
         tearOperations(of: host)
         goDark(host)
@@ -58,7 +58,7 @@ extension World {
 
     func reset(_ host: SimulatedHost, _ cause: ResetCause) {
         guard host.isUp else { return }
-        note(.reset(cause), on: host)
+        addToTrace(.reset(cause), on: host)
         resets[cause, default: 0] += 1
         if cause != .person {
             fencedPerHost[host.index.row] += 1
@@ -79,7 +79,7 @@ extension World {
         if threads.contains(.engine) { run.engine.frozenUntil = max(run.engine.frozenUntil, end) }
         if threads.contains(.storage) { run.storage.frozenUntil = max(run.storage.frozenUntil, end) }
         if threads.contains(.fence) { run.fence.frozenUntil = max(run.fence.frozenUntil, end) }
-        note(.frozen(threads, length), on: host)
+        addToTrace(.frozen(threads, length), on: host)
         queue.schedule(.thaws, at: end, host: host.place, run: host.runNumber)
     }
 
@@ -103,7 +103,7 @@ extension World {
         let engineWakes = wakes(&run.engine.frozenUntil)
         let storageWakes = wakes(&run.storage.frozenUntil)
         let fenceWakes = wakes(&run.fence.frozenUntil)
-        note(.thawed, on: host)
+        addToTrace(.thawed, on: host)
         if engineWakes, engineFirst { thawEngine(host) }
         if fenceWakes, host.run === run { thawFence(host) }
         if storageWakes, host.run === run { thawStorage(host) }
@@ -170,7 +170,7 @@ extension World {
 
     func crash(_ host: SimulatedHost) {
         guard host.daemonRuns else { return }
-        note(.daemonCrashed, on: host)
+        addToTrace(.daemonCrashed, on: host)
         restart(host)
     }
 
@@ -179,10 +179,10 @@ extension World {
         guard let run = host.run else { return restart(host) }
         guard !run.isRestartPlanned else { return }
         run.isRestartPlanned = true
-        followRestart(host, host.runNumber)
+        finishRestart(host, host.runNumber)
     }
 
-    private func followRestart(_ host: SimulatedHost, _ number: UInt32, isAsked: Bool = false) {
+    private func finishRestart(_ host: SimulatedHost, _ number: UInt32, isAsked: Bool = false) {
         guard host.runNumber == number, let run = host.run, run.isRestartPlanned else { return }
         let isAsked = isAsked || request(.restart(true), of: host) != nil
         guard host.run === run else { return }
@@ -190,7 +190,7 @@ extension World {
             return restart(host)
         }
         at(now + .milliseconds(50)) { [row = host.index.row] in
-            $0.followRestart($0.hosts[row], number, isAsked: isAsked)
+            $0.finishRestart($0.hosts[row], number, isAsked: isAsked)
         }
     }
 

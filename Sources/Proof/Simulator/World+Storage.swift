@@ -14,7 +14,7 @@ extension World {
         shared.request = request
         shared.round = .waiting
         if settings.tracesChatter {
-            note(.roundStarted(id: request.id, ballot: request.ballot != nil), on: host)
+            addToTrace(.roundStarted(id: request.id, ballot: request.ballot != nil), on: host)
         }
         checkRound(host, request)
         shared.woken.insert(.storage)
@@ -35,11 +35,11 @@ extension World {
             startedAt: host.now,
             unsettled: unsettled(of: host).subBlocks
         )
-        take(step, host, run)
+        perform(step, host, run)
     }
 
     /// The round comes to its next step.
-    private func take(_ step: StatefileStep, _ host: SimulatedHost, _ run: DaemonRun) {
+    private func perform(_ step: StatefileStep, _ host: SimulatedHost, _ run: DaemonRun) {
         run.storage.step = step
         if step == .readSlots, !host.triggers.isEmpty, strike(host, before: .read) {
             guard host.run === run else { return }
@@ -53,7 +53,7 @@ extension World {
 
     private func carryOut(_ step: StatefileStep, _ host: SimulatedHost, _ run: DaemonRun) {
         switch step {
-        case .readOwnSlot: take(readOwnSlot(host, run), host, run)
+        case .readOwnSlot: perform(readOwnSlot(host, run), host, run)
         case .writeBallot(let subBlock): issueWrite(.ballotWrite, subBlock, host, run)
         case .writeSlot: issueWrite(.slotWrite, 0, host, run)
         case .readSlots: issueRead(.slotRead, host, run)
@@ -276,9 +276,9 @@ extension World {
         let host = machine(operation.machine)
         operations.land(index, part, on: disk(of: host))
         if operation.kind == .slotWrite {
-            noteSlotLanding(host, isLate: operation.isAbandoned)
+            recordSlotLanding(host, isLate: operation.isAbandoned)
         } else {
-            noteBallotLanding(host, subBlock: Int(operation.subBlock))
+            recordBallotLanding(host, subBlock: Int(operation.subBlock))
         }
     }
 
@@ -329,16 +329,16 @@ extension World {
             run.storage.waitingAnswer = succeeded
             return
         }
-        takeAnswer(host, run, succeeded: succeeded)
+        deliverAnswer(host, run, succeeded: succeeded)
     }
 
-    private func takeAnswer(_ host: SimulatedHost, _ run: DaemonRun, succeeded: Bool) {
+    private func deliverAnswer(_ host: SimulatedHost, _ run: DaemonRun, succeeded: Bool) {
         guard let index = run.storage.current else { return }
         let operation = operations[index]
         run.storage.current = nil
         operations.remove(index)
         guard operation.isWrite else {
-            return take(
+            return perform(
                 run.round.didRead(succeeded, into: run.shared.result),
                 host,
                 run
@@ -349,7 +349,7 @@ extension World {
             setPath(host, .stalled)
         }
         let outcome: WriteOutcome = succeeded ? .succeeded : (operation.hasLanded ? .unknown : .failed)
-        take(run.round.wrote(outcome, into: run.shared.result), host, run)
+        perform(run.round.wrote(outcome, into: run.shared.result), host, run)
     }
 
     /// The deadline of a round: a loop that gives up does so now.
@@ -373,7 +373,7 @@ extension World {
             isWrite
             ? run.round.wrote(.unknown, into: run.shared.result)
             : run.round.didRead(false, into: run.shared.result)
-        take(step, host, run)
+        perform(step, host, run)
     }
 
     /// The storage thread runs again after a stop.
@@ -390,7 +390,7 @@ extension World {
         if let succeeded = run.storage.waitingAnswer {
             run.storage.waitingAnswer = nil
             run.storage.hasWaitingDeadline = false
-            return takeAnswer(host, run, succeeded: succeeded)
+            return deliverAnswer(host, run, succeeded: succeeded)
         }
         guard run.storage.hasWaitingDeadline else { return }
         run.storage.hasWaitingDeadline = false

@@ -10,7 +10,7 @@ extension World {
     /// Runs the woken threads of `host` until none is left, or schedules them if waking takes time.
     func settle(_ host: SimulatedHost) {
         while violation == nil, let run = host.run {
-            let woken = run.shared.woken.takeAll()
+            let woken = run.shared.woken.consumeAll()
             if woken.isEmpty { return }
             if settings.hosts.wakeTime.upperBound > .zero {
                 runLater(woken, of: host)
@@ -122,7 +122,7 @@ extension World {
         }
         run.hasLooked = false
         let next = run.fenceLoop.act()
-        noteLatch(host, run)
+        recordLatch(host, run)
         if run.shared.hasFired { return reset(host, .sysrq) }
         schedule(.fenceTurn, &run.fence, at: next, of: host)
     }
@@ -134,7 +134,7 @@ extension World {
     }
 
     /// Records a self-fence that the fence loop started by itself.
-    private func noteLatch(_ host: SimulatedHost, _ run: DaemonRun) {
+    private func recordLatch(_ host: SimulatedHost, _ run: DaemonRun) {
         guard let reason = run.fenceLink.fenceReason else {
             run.notedFence = nil
             return
@@ -143,11 +143,11 @@ extension World {
         run.notedFence = reason
         if reason == .leaseExpired {
             passed.insert(.fenceLeaseSeen)
-            note(.leaseRanOut, on: host)
+            addToTrace(.leaseRanOut, on: host)
         }
         if reason == .stalledFeed {
             passed.insert(.fenceStalledFeed)
-            note(.selfFence(reason), on: host)
+            addToTrace(.selfFence(reason), on: host)
         }
     }
 

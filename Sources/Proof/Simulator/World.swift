@@ -231,7 +231,7 @@ package final class World {
     }
 
     /// Adds a host's event to the trace; only `World+Clones.swift` logs events of clones.
-    func note(_ what: Happening, on host: SimulatedHost) {
+    func addToTrace(_ what: Happening, on host: SimulatedHost) {
         host.announcedAt = time
         switch what {
         case .started, .phaseChanged, .viewAdopted, .certified, .mastership, .storageBack:
@@ -240,7 +240,7 @@ package final class World {
         default: break
         }
         guard host.place < settings.hostCount else { return }
-        trace.note(what, on: host.index, at: time)
+        trace.record(what, on: host.index, at: time)
     }
 
     /// Records the first broken promise; the world stops there.

@@ -38,7 +38,7 @@ final class SwarmSharedState: Sendable {
     /// Plays all seeds on `jobs` threads; returns when they are done or a promise breaks.
     func work(jobs: Int, _ scenario: @Sendable (UInt64) -> Scenario) {
         DispatchQueue.concurrentPerform(iterations: jobs) { _ in
-            while let seed = takeSeed() {
+            while let seed = allocateSeed() {
                 let drawn = scenario(seed)
                 let playback = drawn.play(hashesTrace: hashed != nil, tracesChatter: hashed == .chatter)
                 finished(seed, drawn, playback)
@@ -47,7 +47,7 @@ final class SwarmSharedState: Sendable {
         if showsProgress { print("\r\u{1B}[K", terminator: "") }
     }
 
-    private func takeSeed() -> UInt64? {
+    private func allocateSeed() -> UInt64? {
         state.withLock { state in
             guard let seed = state.next, !stopsAtFailure || state.failures.isEmpty else { return nil }
             state.next = seed < seeds.upperBound ? seed + 1 : nil

@@ -68,7 +68,7 @@ package struct LivesetXML {
         xml.group("raw_status_on_local_host") { xml in
             var heartbeat = LatencyRange()
             let delay = longestSilence(\.lastHeartbeat) - status.timing.heartbeatInterval
-            heartbeat.note(expectedInterval + max(delay, .zero))
+            heartbeat.record(expectedInterval + max(delay, .zero))
             xml.add("statefile_latency", statefile)
             xml.add("heartbeat_latency", heartbeat)
             xml.add("Xapi_healthcheck_latency", toolstack.latency)

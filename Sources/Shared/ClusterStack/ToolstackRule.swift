@@ -73,7 +73,7 @@ package struct LatencyRange: Sendable {
 
     package init() {}
 
-    package mutating func note(_ span: TimeSpan) {
+    package mutating func record(_ span: TimeSpan) {
         last = span.inMilliseconds
         (most, least) = (max(most, last), least < 0 ? last : min(least, last))
     }

@@ -17,7 +17,7 @@ extension DaemonSettings {
     /// Where this host's root puts fence agents of its own.
     package var agentFolder: String { file[..<(file.lastIndex(of: "/") ?? file.startIndex)] + "/agents" }
 
-    mutating func take(_ shared: PoolConfiguration?, ownText: String, _ mistakes: ConfigMistakes) {
+    mutating func attach(_ shared: PoolConfiguration?, ownText: String, _ mistakes: ConfigMistakes) {
         (pool, self.ownText) = (shared, ownText)
         guard let shared else { return }
         statefile.source.hostRow = shared.host(named: host.name)?.row
@@ -31,7 +31,7 @@ extension DaemonSettings {
     /// The settings that this host has with another pool configuration.
     package func with(_ shared: PoolConfiguration) throws(ConfigError) -> DaemonSettings {
         var settings = try DaemonSettings(toml: ownText, file: file, shared: shared)
-        if statefile.movedFrom != nil { settings.statefile.follow(to: statefile.source.address) }
+        if statefile.movedFrom != nil { settings.statefile.move(to: statefile.source.address) }
         return settings
     }
 

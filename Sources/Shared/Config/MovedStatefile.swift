@@ -10,14 +10,14 @@ extension DaemonSettings {
         let current = try CurrentStatefile.read(in: directory, configured: statefile.source)
         guard let current else { return self }
         var settings = self
-        settings.statefile.follow(to: current.address)
+        settings.statefile.move(to: current.address)
         return settings
     }
 }
 
 extension StatefileSettings {
     /// The pool's statefile is at `address` from now on.
-    package mutating func follow(to address: StatefileAddress) {
+    package mutating func move(to address: StatefileAddress) {
         let configured = configured
         source.address = address
         movedFrom = configured == path ? nil : configured

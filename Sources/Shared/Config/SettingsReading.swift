@@ -36,7 +36,7 @@ extension DaemonSettings {
         manager = ManagerSettings(reading: root.table("manager"))
         metrics = MetricsSettings(reading: root.table("metrics"))
         root.close()
-        take(shared, ownText: toml, mistakes)
+        attach(shared, ownText: toml, mistakes)
         guard mistakes.list.isEmpty else { throw ConfigError(file: file, mistakes: mistakes.list) }
     }
 

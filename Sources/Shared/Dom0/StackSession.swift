@@ -128,7 +128,7 @@ package enum ProtectionMark {
     }
     package static func set() throws(OwnFileError) { try file.write([]) }
     /// Updates the mark; a failure is ignored, because an alarm must not keep XAPI from disarming this host.
-    package static func note(isPoolDisabled: Bool) {
+    package static func record(isPoolDisabled: Bool) {
         if SmallFile.exists(file.path) { try? file.write([("disabled", "\(isPoolDisabled)")]) }
     }
     package static func clear() throws(SystemError) { try SmallFile.remove(file.path) }

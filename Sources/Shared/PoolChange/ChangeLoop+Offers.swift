@@ -36,7 +36,7 @@ extension ChangeLoop {
     package var openTickets: [String] { (queue.map(\.request) + [offer?.request]).compactMap { $0?.ticket } }
 
     /// Lets the master take each request to join that a host keeps repeating.
-    func takeJoins(_ notes: [Int: FoundNote], now: MonotonicInstant) {
+    func acceptJoins(_ notes: [Int: FoundNote], now: MonotonicInstant) {
         let former = beats
         beats = [:]
         for note in notes.values.filter(\.isAuthentic).map(\.note) {

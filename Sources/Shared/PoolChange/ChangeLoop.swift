@@ -48,10 +48,10 @@ package final class ChangeLoop {
 
     /// Runs one turn and returns the latest time for the next.
     package func turn(now: MonotonicInstant) -> MonotonicInstant {
-        if port.takeKnock() { attentiveUntil = now + .seconds(2) }
+        if port.consumeKnock() { attentiveUntil = now + .seconds(2) }
         guard let status = port.status() else { return now + .milliseconds(100) }
         if status.newestConfiguration != current.id, let next = port.stored(status.newestConfiguration) {
-            follow(next)
+            adopt(next)
         }
         let standing = ChangeStanding(status, current)
         let isBusy = offer != nil || now < attentiveUntil
@@ -63,7 +63,7 @@ package final class ChangeLoop {
             catchUp(status, notes)
             if let standing {
                 answer(notes, voters: standing.voters)
-                if standing.leader == own { takeJoins(notes, now: now) }
+                if standing.leader == own { acceptJoins(notes, now: now) }
             }
             pursueOffer(notes, status, now: now)
             updateNote(found: notes[own.row])
@@ -87,7 +87,7 @@ package final class ChangeLoop {
 
     // MARK: Following
 
-    private func follow(_ next: PoolConfiguration) {
+    private func adopt(_ next: PoolConfiguration) {
         guard next.epoch > current.epoch else { return }
         guard !next.vacant.contains(own) else {
             // A recovery only leaves this host out until the pool is active; the next run waits for that.
@@ -112,7 +112,7 @@ package final class ChangeLoop {
     /// Fetches a decided configuration that this host was not asked about.
     private func catchUp(_ status: EngineStatus, _ notes: [Int: FoundNote]) {
         switch notes.newest(after: current.epoch, fetch: { port.fetch(row: $0, isDecided: true) }) {
-        case .found(let next): follow(next)
+        case .found(let next): adopt(next)
         case .excluded: if !status.isMember { port.retire() }
         case .nothing:
             // Look among the proposals too: every member may have stopped between the decision and its
@@ -120,7 +120,7 @@ package final class ChangeLoop {
             let wanted = status.newestConfiguration
             for (row, found) in notes where found.note.offer == wanted && wanted != current.id {
                 if case .found(let next) = port.fetch(row: row, isDecided: false), next.id == wanted {
-                    follow(next)
+                    adopt(next)
                 }
             }
         }

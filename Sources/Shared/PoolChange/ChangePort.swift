@@ -82,7 +82,7 @@ package protocol ChangePort: AnyObject {
     /// Makes the other hosts read the notes.
     func knock()
     /// Whether somebody has knocked here since the last call.
-    func takeKnock() -> Bool
+    func consumeKnock() -> Bool
 
     /// Stores a proposed configuration on this host's disk and tests it; repeat the call until there is a
     /// result.

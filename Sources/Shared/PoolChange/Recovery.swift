@@ -67,7 +67,7 @@ package struct StatefileMemory: Codable, Hashable, Sendable {
     package init() {}
 
     /// Keeps the newest epoch and the highest numbers; a host that is still joining has seen them in slots.
-    package mutating func note(_ status: EngineStatus, rows: Int) {
+    package mutating func record(_ status: EngineStatus, rows: Int) {
         epoch = max(epoch, status.newestEpoch.rawValue)
         numbers = (0..<max(rows, numbers.count)).map { row in
             max(

@@ -97,7 +97,7 @@ package struct CarrierMonitor: ~Copyable {
                 _ = hf_link_watch_request(socket.number)
                 continue
             }
-            for index in 0..<Int(count) { take(changes[index]) }
+            for index in 0..<Int(count) { handle(changes[index]) }
         }
         guard isComplete else { return nil }
         let broken = brokenCount
@@ -121,11 +121,11 @@ package struct CarrierMonitor: ~Copyable {
         return count
     }
 
-    private mutating func take(_ change: hf_link_change) {
+    private mutating func handle(_ change: hf_link_change) {
         guard change.index != 0 else { return endAnswer() }
         for place in ports.indices {
             if CarrierMonitor.isSame(ports[place].name, change) {
-                note(change, at: place)
+                record(change, at: place)
             } else if ports[place].index == change.index {
                 // The port was renamed.
                 forget(place)
@@ -150,7 +150,7 @@ package struct CarrierMonitor: ~Copyable {
         ports[place].state = .missing
     }
 
-    private mutating func note(_ change: hf_link_change, at place: Int) {
+    private mutating func record(_ change: hf_link_change, at place: Int) {
         // The removal of an old port may be reported after the creation of a new one with the same name.
         if change.removed {
             if ports[place].index == change.index { forget(place) }

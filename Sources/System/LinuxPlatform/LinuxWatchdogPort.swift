@@ -25,7 +25,7 @@ package final class WatchdogReport: Sendable {
     /// Updates the report without waiting for the lock.
     ///
     /// The update is dropped if a reader holds the lock. The state is also reported by other means.
-    func note(facts: WatchdogFacts?, error: WatchdogError?) {
+    func record(facts: WatchdogFacts?, error: WatchdogError?) {
         _ = content.withLockIfAvailable { content in
             if let facts { content.facts = facts }
             content.error = error
@@ -62,7 +62,7 @@ package struct LinuxWatchdogPort: WatchdogPort, ~Copyable, Sendable {
         self.isTimeMeasured = isTimeMeasured
         self.report = report
         if let inherited {
-            report.note(facts: inherited.facts, error: nil)
+            report.record(facts: inherited.facts, error: nil)
             device = consume inherited
         } else {
             device = nil
@@ -86,11 +86,11 @@ package struct LinuxWatchdogPort: WatchdogPort, ~Copyable, Sendable {
                 isTimeMeasured: isTimeMeasured
             )
             let readBack = opened.timeout
-            report.note(facts: opened.facts, error: nil)
+            report.record(facts: opened.facts, error: nil)
             device = consume opened
             return .opened(readBack: readBack)
         } catch {
-            report.note(facts: nil, error: error)
+            report.record(facts: nil, error: error)
             return .failed
         }
     }
@@ -99,10 +99,10 @@ package struct LinuxWatchdogPort: WatchdogPort, ~Copyable, Sendable {
     private mutating func changeTimeout(to timeout: TimeSpan) throws(WatchdogError) -> TimeSpan? {
         do throws(WatchdogError) {
             let readBack = try device?.setTimeout(timeout)
-            if readBack != nil { report.note(facts: device?.facts, error: nil) }
+            if readBack != nil { report.record(facts: device?.facts, error: nil) }
             return readBack
         } catch {
-            report.note(facts: nil, error: error)
+            report.record(facts: nil, error: error)
             return try device?.readTimeout()
         }
     }
@@ -119,7 +119,7 @@ package struct LinuxWatchdogPort: WatchdogPort, ~Copyable, Sendable {
             device = nil
             return .disarmed
         } catch {
-            report.note(facts: nil, error: error)
+            report.record(facts: nil, error: error)
             return .staysArmed
         }
     }

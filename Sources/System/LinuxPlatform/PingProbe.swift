@@ -57,7 +57,7 @@ package struct PingProbe: ~Copyable {
     ///
     /// Returns the new state of *all answer* when it changed.
     package mutating func turn(now: MonotonicInstant) -> Bool? {
-        for place in pingTargets.indices { takeAnswers(place, now: now) }
+        for place in pingTargets.indices { processAnswers(place, now: now) }
         if now >= nextRequest {
             nextRequest = now + interval
             sequence &+= 1
@@ -94,7 +94,7 @@ package struct PingProbe: ~Copyable {
         if result < 0, !hf_is_again(Int(result)) { reopen(place) }
     }
 
-    private mutating func takeAnswers(_ place: Int, now: MonotonicInstant) {
+    private mutating func processAnswers(_ place: Int, now: MonotonicInstant) {
         guard pingTargets[place].number >= 0 else { return }
         for _ in 0..<64 {
             var answered: UInt16 = 0

@@ -21,12 +21,12 @@ package final class Waker: LoopWaker {
     /// Waits for a wake on an ordinary thread; false when `instant` came first.
     package func wait(until instant: MonotonicInstant) -> Bool {
         let left = instant - BootClock().now()
-        guard left.nanoseconds > 0 else { return take() }
+        guard left.nanoseconds > 0 else { return consume() }
         let milliseconds = min(left.nanoseconds / 1_000_000 + 1, 3_600_000)
-        return hf_poll(number, true, false, Int32(milliseconds)) > 0 && take()
+        return hf_poll(number, true, false, Int32(milliseconds)) > 0 && consume()
     }
 
-    private func take() -> Bool {
+    private func consume() -> Bool {
         guard hf_poll(number, true, false, 0) > 0 else { return false }
         drain()
         return true

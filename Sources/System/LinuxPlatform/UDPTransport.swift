@@ -153,7 +153,7 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
     package var descriptor: Int32 { epoll.number }
 
     /// Switches to other networks and addresses, none of them link-local; an unchanged socket stays open.
-    package mutating func follow(_ endpoints: [NetworkEndpoint]) {
+    package mutating func reconfigure(_ endpoints: [NetworkEndpoint]) {
         precondition(endpoints.count <= networks.count, "a transport has room for its networks")
         // Close first, because a network may move to another position.
         for network in networks.indices where networks[network].number >= 0 {

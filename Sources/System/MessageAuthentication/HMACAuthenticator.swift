@@ -32,14 +32,14 @@ package struct HMACAuthenticator: MessageAuthenticator, ~Copyable {
         (kept, self.source) = (keys.kept, source)
     }
 
-    private mutating func follow() {
+    private mutating func syncKeys() {
         guard let keys = source?.news(since: &seen) else { return }
         (current, previous, kept) = (KeyStates(keys.current), keys.previous.map { KeyStates($0) }, keys.kept)
     }
 
     /// The code of `message` under the current key.
     package mutating func code(of message: Span<UInt8>) -> MessageCode {
-        follow()
+        syncKeys()
         return current.code(of: message)
     }
 
@@ -57,7 +57,7 @@ package struct HMACAuthenticator: MessageAuthenticator, ~Copyable {
 
     /// Which key makes `code` from `message`; nil when none does.
     package mutating func key(making code: MessageCode, of message: Span<UInt8>) -> AuthenticationKey? {
-        follow()
+        syncKeys()
         if current.code(of: message).isEqualInConstantTime(to: code) { return .current }
         if let previous, previous.code(of: message).isEqualInConstantTime(to: code) { return .previous }
         return !kept.isEmpty && kept.contains(Self.digest(of: message)) ? .previous : nil

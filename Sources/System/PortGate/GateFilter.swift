@@ -26,7 +26,7 @@ package final class GateFilter: Sendable {
             unsafe hf_gate_adopt(id, &gate) == 0
         else { return }
         newest.store(unsafe gate.state.pointee.lease_end, ordering: .relaxed)
-        unsafe take(gate)
+        unsafe adopt(gate)
     }
 
     package var isLoaded: Bool { address.load(ordering: .acquiring) != 0 }
@@ -41,10 +41,10 @@ package final class GateFilter: Sendable {
         guard result == 0 else {
             throw SystemError(call: "bpf", subject: "the gate's program", code: -result)
         }
-        unsafe take(gate)
+        unsafe adopt(gate)
     }
 
-    private func take(_ gate: hf_gate) {
+    private func adopt(_ gate: hf_gate) {
         let known = unsafe (gate.program, gate.id, gate.owners)
         program.withLock { $0 = known }
         address.store(unsafe UInt(bitPattern: gate.state), ordering: .releasing)

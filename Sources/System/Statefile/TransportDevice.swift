@@ -87,11 +87,11 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
         return try nfs?.open(until: deadline) ?? false
     }
 
-    package mutating func takeOverAgain() {
-        block?.takeOverAgain()
-        iscsi?.takeOverAgain()
-        rados?.takeOverAgain()
-        nfs?.takeOverAgain()
+    package mutating func resetTakeover() {
+        block?.resetTakeover()
+        iscsi?.resetTakeover()
+        rados?.resetTakeover()
+        nfs?.resetTakeover()
     }
 
     package mutating func close() {
@@ -161,11 +161,11 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
         try nfs?.formatBallots(buffer, geometry, until: deadline)
     }
 
-    package mutating func takeBackWhatWasMade(until deadline: MonotonicInstant) {
-        block?.takeBackWhatWasMade(until: deadline)
-        iscsi?.takeBackWhatWasMade(until: deadline)
-        rados?.takeBackWhatWasMade(until: deadline)
-        nfs?.takeBackWhatWasMade(until: deadline)
+    package mutating func removeCreatedFiles(until deadline: MonotonicInstant) {
+        block?.removeCreatedFiles(until: deadline)
+        iscsi?.removeCreatedFiles(until: deadline)
+        rados?.removeCreatedFiles(until: deadline)
+        nfs?.removeCreatedFiles(until: deadline)
     }
 
     package mutating func settle(until deadline: MonotonicInstant) {

@@ -98,11 +98,11 @@ final class CephConnection: @unchecked Sendable {
             return unsafe send(handle, &list, 1, nil, 0, &output, &outputCount, &status, &statusCount)
         }
         // Each buffer has the stated length, and belongs to the caller.
-        func take(_ buffer: UnsafeMutablePointer<CChar>?, _ count: Int) -> String {
+        func consumeString(_ buffer: UnsafeMutablePointer<CChar>?, _ count: Int) -> String {
             defer { unsafe rados_buffer_free(buffer) }
             return unsafe String(decoding: UnsafeRawBufferPointer(start: buffer, count: count), as: UTF8.self)
         }
-        return unsafe (result, take(output, outputCount), take(status, statusCount))
+        return unsafe (result, consumeString(output, outputCount), consumeString(status, statusCount))
     }
 
     /// Decodes the output of a monitor command without arguments; `min_size` becomes `minSize`.

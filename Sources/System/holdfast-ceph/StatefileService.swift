@@ -57,7 +57,7 @@ struct StatefileService {
         return bytes.count
     }
 
-    private func take(_ count: Int) -> [UInt8] {
+    private func readData(_ count: Int) -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: count)
         // The array is filled up to its own count.
         guard unsafe pread(Self.data, &bytes, count, 0) == count else { _exit(74) }
@@ -84,7 +84,7 @@ struct StatefileService {
         case .create: return try create(objects, size: request.byteCount)
         case .takeBack: objects.remove(size: madeBytes)
         case .read: return put(try objects.read(request.byteCount, at: request.offsetBytes))
-        case .write: try objects.write(take(request.byteCount), at: request.offsetBytes)
+        case .write: try objects.write(readData(request.byteCount), at: request.offsetBytes)
         case .prove:
             try objects.set(key: "probe", isPresent: false)
             try objects.ceph.proveBlocklisting(pool: pool)

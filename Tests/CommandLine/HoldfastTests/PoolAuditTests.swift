@@ -48,7 +48,7 @@ struct PoolAuditTests {
         (figures.rounds, figures.heartbeatDelays) = (histogram(round), heartbeatDelays.map(histogram))
         (timing.storageTimeoutMilliseconds, timing.networkTimeoutMilliseconds) = (3000, 4000)
         timing.heartbeatIntervalMilliseconds = 1000
-        audit.take(figures, timing: timing)
+        audit.recordDelays(figures, timing: timing)
     }
 
     /// Audits three sound hosts after a change.
@@ -74,7 +74,7 @@ struct PoolAuditTests {
             vms: ["web"]
         )
         var report = AuditReport()
-        report.take(audit.conditions, ignoring: codes)
+        report.setFindings(audit.conditions, ignoring: codes)
         return report
     }
 
@@ -107,7 +107,7 @@ struct PoolAuditTests {
     func oneWarning() {
         var report = AuditReport()
         let networks = ["lab1", "lab2"].map { Condition(.oneNetwork, .host($0)) }
-        report.take(networks + [Condition(.oneCable, .host("lab1"), ["port": "eth0"])], ignoring: [])
+        report.setFindings(networks + [Condition(.oneCable, .host("lab1"), ["port": "eth0"])], ignoring: [])
         #expect(report.findings.count == 2)
         #expect(report.findings.first { $0.code == .oneNetwork }?.hosts == ["lab2"])
     }

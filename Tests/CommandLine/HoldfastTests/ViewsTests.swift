@@ -24,7 +24,7 @@ struct ViewsTests {
     private func views(of condition: Condition) -> [String: (text: String, severity: String?)] {
         var (pool, audit, list) = (PoolPicture(), AuditReport(), VMListReport())
         pool.managers = ConditionsCommand.Reply(conditions: [condition])
-        audit.take([condition], ignoring: [])
+        audit.setFindings([condition], ignoring: [])
         list.conditions = [condition]
         func firstWord(_ text: some StringProtocol) -> String {
             String(text.drop { !$0.isLetter }.prefix(while: \.isLetter))

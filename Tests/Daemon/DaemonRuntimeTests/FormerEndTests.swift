@@ -25,7 +25,7 @@ import Testing
     @Test func aFenceIsReportedWithItsLastWords() throws {
         let seven = IncarnationNumber(7)
         let former = PersistedIncarnation(boot: old, number: seven, mark: .spent)
-        let found = try #require(end(former) { $0.noteSelfFence(seven, at: 1000) })
+        let found = try #require(end(former) { $0.recordSelfFence(seven, at: 1000) })
         let record = found.record(
             lastWords: "fenced itself at 2026-01-31T12:00:00Z: the operator asked for it"
         )
@@ -40,23 +40,23 @@ import Testing
 
     @Test func aResetWithoutAWordIsReportedAsThat() throws {
         let former = PersistedIncarnation(boot: old, number: IncarnationNumber(3), mark: .held)
-        let found = try #require(end(former) { $0.noteUncleanEnd(IncarnationNumber(3), at: 1000) })
+        let found = try #require(end(former) { $0.recordUncleanEnd(IncarnationNumber(3), at: 1000) })
         #expect(found.record(lastWords: "").sentence.contains("ended without leaving the pool"))
     }
 
     @Test func nothingIsReportedOfACleanEndARestartOrAFirstStart() {
         let three = IncarnationNumber(3)
-        #expect(end(nil) { $0.noteSelfFence(three, at: 1) } == nil)
+        #expect(end(nil) { $0.recordSelfFence(three, at: 1) } == nil)
         #expect(end(PersistedIncarnation(boot: old, number: three, mark: .spent)) { _ in } == nil)
         #expect(
             end(PersistedIncarnation(boot: present, number: three, mark: .held)) {
-                $0.noteSelfFence(three, at: 1)
+                $0.recordSelfFence(three, at: 1)
             }
                 == nil
         )
         // The life after a fence ended cleanly.
         let four = PersistedIncarnation(boot: old, number: IncarnationNumber(4), mark: .spent)
-        #expect(end(four) { $0.noteSelfFence(three, at: 1) } == nil)
+        #expect(end(four) { $0.recordSelfFence(three, at: 1) } == nil)
     }
 
     @Test func theRecordingOfThatFenceIsNamedAndNoOlderOne() throws {
@@ -71,10 +71,10 @@ import Testing
             #expect(FileManager.default.createFile(atPath: directory + "/" + name, contents: nil))
         }
         let former = PersistedIncarnation(boot: old, number: IncarnationNumber(7), mark: .spent)
-        let found = try #require(end(former, folder) { $0.noteSelfFence(IncarnationNumber(7), at: wall) })
+        let found = try #require(end(former, folder) { $0.recordSelfFence(IncarnationNumber(7), at: wall) })
         #expect(found.recording == directory + "/20261218T020422.000Z-self-fence.flight")
         let later = try #require(
-            end(former, folder) { $0.noteSelfFence(IncarnationNumber(7), at: wall + 60) }
+            end(former, folder) { $0.recordSelfFence(IncarnationNumber(7), at: wall + 60) }
         )
         #expect(later.recording == nil)
     }

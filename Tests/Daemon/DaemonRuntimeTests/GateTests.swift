@@ -63,7 +63,7 @@ struct GateTests {
         var (status, report) = (StatusFixture.member(), StatusReport())
         change(&status)
         (report.host, report.statefile.path) = ("a", "/dev/mapper/ha")
-        report.take(status, hosts: ["a", "b", "c"], now: StatusFixture.now)
+        report.fill(status, hosts: ["a", "b", "c"], now: StatusFixture.now)
         return report.conditions(with: [])
     }
 

@@ -87,8 +87,8 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
     @Test func thePathsToTheStatefileAreReported() throws {
         var facts = try facts(nil)
         let path = PathFigures(name: "10.0.0.1:3260")
-        path.note(.failed, at: facts.now - .seconds(3))
-        path.note(latency: .milliseconds(2))
+        path.record(.failed, at: facts.now - .seconds(3))
+        path.record(latency: .milliseconds(2))
         facts.paths = [path]
         facts.device = DeviceFacts(kind: .iscsi)
         let report = StatusReport(facts).statefile
@@ -162,7 +162,7 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
         func left(_ seconds: Double, at second: Double) -> TimeSpan? {
             let now = StatusFixture.now + .seconds(second)
             status.leaseUntil = now + .seconds(seconds)
-            return lease.note(status, now: now)
+            return lease.record(status, now: now)
         }
         #expect(left(7.29, at: 0) == .seconds(7.2))
         #expect(left(7.9, at: 1) == .seconds(7.2))
@@ -171,7 +171,7 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
         #expect(left(7.9, at: 11) == .seconds(0.5))
         #expect(left(7.9, at: 22) == .seconds(7.9))
         status.phase = .left
-        #expect(lease.note(status, now: StatusFixture.now) == nil)
+        #expect(lease.record(status, now: StatusFixture.now) == nil)
         #expect(
             ServiceText.status(
                 StatusFixture.member(),

@@ -19,7 +19,7 @@ private func number(_ value: UInt32) -> IncarnationNumber { IncarnationNumber(va
 
     @Test func threeRemovalsWithinAnHourHoldTheHostOutForTwoHours() {
         var record = ReturnRecord()
-        for life in 1...3 { record.noteUncleanEnd(number(UInt32(life)), at: Int64(life) * 1000) }
+        for life in 1...3 { record.recordUncleanEnd(number(UInt32(life)), at: Int64(life) * 1000) }
         let decision = policy.decide(&record, wallSeconds: 3000)
         #expect(decision.holdOut == .flapping)
         #expect(decision.recentRemovals == 3)
@@ -30,13 +30,13 @@ private func number(_ value: UInt32) -> IncarnationNumber { IncarnationNumber(va
 
     @Test func removalsFurtherApartDoNotCount() {
         var record = ReturnRecord()
-        for life in 1...3 { record.noteUncleanEnd(number(UInt32(life)), at: Int64(life) * 1900) }
+        for life in 1...3 { record.recordUncleanEnd(number(UInt32(life)), at: Int64(life) * 1900) }
         #expect(policy.decide(&record, wallSeconds: 5700).holdOut == nil)
     }
 
     @Test func threeSelfFencesInARowHoldTheHostOutUntilCleared() {
         var record = ReturnRecord()
-        for life in 1...3 { record.noteSelfFence(number(UInt32(life)), at: Int64(life) * 100_000) }
+        for life in 1...3 { record.recordSelfFence(number(UInt32(life)), at: Int64(life) * 100_000) }
         #expect(policy.decide(&record, wallSeconds: 300_000).holdOut == .bootLoop)
         #expect(policy.decide(&record, wallSeconds: 10_000_000).holdOut == .bootLoop)
         record.clear()
@@ -45,10 +45,10 @@ private func number(_ value: UInt32) -> IncarnationNumber { IncarnationNumber(va
 
     @Test func aStableHourEndsTheRow() {
         var record = ReturnRecord()
-        record.noteSelfFence(number(1), at: 0)
-        record.noteSelfFence(number(2), at: 10_000)
-        record.noteStableHour()
-        record.noteSelfFence(number(3), at: 20_000)
+        record.recordSelfFence(number(1), at: 0)
+        record.recordSelfFence(number(2), at: 10_000)
+        record.recordStableHour()
+        record.recordSelfFence(number(3), at: 20_000)
         let decision = policy.decide(&record, wallSeconds: 20_000)
         #expect(decision.holdOut == nil)
         #expect(decision.selfFences == 1)
@@ -56,27 +56,27 @@ private func number(_ value: UInt32) -> IncarnationNumber { IncarnationNumber(va
 
     @Test func oneLifeCountsOnceWhateverEndedIt() {
         var record = ReturnRecord()
-        record.noteSelfFence(number(1), at: 100)
-        record.noteUncleanEnd(number(1), at: 160)
-        record.noteSelfFence(number(1), at: 170)
+        record.recordSelfFence(number(1), at: 100)
+        record.recordUncleanEnd(number(1), at: 160)
+        record.recordSelfFence(number(1), at: 170)
         #expect(record.ends.count == 1)
         #expect(record.selfFencesInRow == 1)
-        record.noteUncleanEnd(number(2), at: 200)
-        record.noteSelfFence(number(2), at: 210)
+        record.recordUncleanEnd(number(2), at: 200)
+        record.recordSelfFence(number(2), at: 210)
         #expect(record.ends.map(\.didFenceItself) == [true, true])
         #expect(record.selfFencesInRow == 2)
     }
 
     @Test func aLimitOfZeroTurnsTheBreakerOff() {
         var record = ReturnRecord()
-        for life in 1...50 { record.noteSelfFence(number(UInt32(life)), at: 100) }
+        for life in 1...50 { record.recordSelfFence(number(UInt32(life)), at: 100) }
         let off = ReturnPolicy(removalLimit: 0, selfFenceLimit: 0)
         #expect(off.decide(&record, wallSeconds: 100).holdOut == nil)
     }
 
     @Test func aClockSetBackNeverLetsAFlappingHostInEarly() {
         var record = ReturnRecord()
-        for life in 1...3 { record.noteUncleanEnd(number(UInt32(life)), at: 1_000_000) }
+        for life in 1...3 { record.recordUncleanEnd(number(UInt32(life)), at: 1_000_000) }
         #expect(policy.decide(&record, wallSeconds: 1_000_000).holdOut == .flapping)
         #expect(policy.decide(&record, wallSeconds: 500).holdOut == .flapping)
     }
@@ -84,7 +84,7 @@ private func number(_ value: UInt32) -> IncarnationNumber { IncarnationNumber(va
     @Test func aClockThatWasAheadKeepsNobodyOutForEver() {
         var record = ReturnRecord()
         let ahead: Int64 = 4_000_000_000
-        for life in 1...3 { record.noteUncleanEnd(number(UInt32(life)), at: ahead) }
+        for life in 1...3 { record.recordUncleanEnd(number(UInt32(life)), at: ahead) }
         #expect(policy.decide(&record, wallSeconds: ahead).holdOut == .flapping)
         // The clock was set right while the host was off.
         let now: Int64 = 1_800_000_000
@@ -97,8 +97,8 @@ private func number(_ value: UInt32) -> IncarnationNumber { IncarnationNumber(va
     @Test func theRecordSurvivesItsFile() throws {
         var record = ReturnRecord()
         #expect(ReturnRecord(pairs: [:]) == nil)
-        record.noteSelfFence(number(7), at: 1_769_860_700)
-        record.noteUncleanEnd(number(8), at: 1_769_860_790)
+        record.recordSelfFence(number(7), at: 1_769_860_700)
+        record.recordUncleanEnd(number(8), at: 1_769_860_790)
         record.heldOut = ReturnRecord.HeldOut(isBootLoop: true, sinceWallSeconds: 1_769_860_800)
         let pairs = Dictionary(uniqueKeysWithValues: record.pairs.map { ($0.key, $0.value) })
         #expect(pairs["ends"] == "7:1769860700:fenced 8:1769860790:unclean")
@@ -112,7 +112,7 @@ private func number(_ value: UInt32) -> IncarnationNumber { IncarnationNumber(va
 
     @Test func theRecordStaysSmall() {
         var record = ReturnRecord()
-        for life in 1...1000 { record.noteUncleanEnd(number(UInt32(life)), at: Int64(life)) }
+        for life in 1...1000 { record.recordUncleanEnd(number(UInt32(life)), at: Int64(life)) }
         #expect(record.ends.count == ReturnRecord.limit)
         #expect(record.ends.last?.number == number(1000))
     }

@@ -31,14 +31,14 @@ struct RunRecordTests {
     @Test("a stable minute between two crashes begins a new row")
     func aStableMinute() {
         var second = crash(after: crash(after: nil))
-        second.noteStableMinute()
+        second.recordStableMinute()
         #expect(crash(after: second).crashesInRow == 1)
     }
 
     @Test("a run that says goodbye is no crash, and takes none back")
     func aHandOver() {
         var second = crash(after: crash(after: nil))
-        second.noteEnd()
+        second.recordEnd()
         let third = crash(after: second)
         #expect(third.crashesInRow == 1)
         #expect(!third.followsCrash)
@@ -50,10 +50,10 @@ struct RunRecordTests {
         for _ in 0..<5 { run = DaemonRunRecord(startingIn: "a", after: run, isResuming: false) }
         #expect(run.followsCrash)
         #expect(run.crashesInRow == 0)
-        run.note(isMember: true)
-        run.note(isMember: false)
+        run.record(isMember: true)
+        run.record(isMember: false)
         #expect(crash(after: run).crashesInRow == 0)
-        run.note(isMember: true)
+        run.record(isMember: true)
         #expect(crash(after: run).crashesInRow == 1)
     }
 

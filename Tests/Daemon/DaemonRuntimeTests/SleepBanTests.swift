@@ -15,15 +15,15 @@ struct SleepBanTests {
     func follows() throws {
         defer { try? FileManager.default.removeItem(atPath: folder) }
         var ban = SleepBan(folder: folder)
-        try ban.follow(.disarmed, phase: .joining)
+        try ban.sync(.disarmed, phase: .joining)
         #expect(!stands)
-        try ban.follow(.waiting, phase: .joining)
+        try ban.sync(.waiting, phase: .joining)
         #expect(stands)
         let text = try String(contentsOfFile: file, encoding: .utf8)
         #expect(text.contains("[Sleep]\nAllowSuspend=no\nAllowHibernation=no\n"))
-        try ban.follow(.feeding, phase: .member)
+        try ban.sync(.feeding, phase: .member)
         #expect(stands)
-        try ban.follow(.disarmed, phase: .left)
+        try ban.sync(.disarmed, phase: .left)
         #expect(!stands)
     }
 
@@ -31,12 +31,12 @@ struct SleepBanTests {
     func crash() throws {
         defer { try? FileManager.default.removeItem(atPath: folder) }
         var former = SleepBan(folder: folder)
-        try former.follow(.feeding, phase: .member)
+        try former.sync(.feeding, phase: .member)
         var ban = SleepBan(folder: folder)
-        try ban.follow(.disarmed, phase: nil)
-        try ban.follow(.disarmed, phase: .member)
+        try ban.sync(.disarmed, phase: nil)
+        try ban.sync(.disarmed, phase: .member)
         #expect(stands)
-        try ban.follow(.disarmed, phase: .joining)
+        try ban.sync(.disarmed, phase: .joining)
         #expect(!stands)
     }
 

@@ -101,7 +101,7 @@ struct RandomSteps {
 /// The words of a value, by which two values are compared.
 func words<Value: StateCodable>(of value: Value, hostCount: Int) -> [UInt64] {
     var words = StateCoder(rowCount: hostCount)
-    words.takeOut(value)
+    words.encode(value)
     return words.list
 }
 

@@ -67,9 +67,9 @@ struct StepTests {
 
     private static func roundWords(_ round: RoundResult, hostCount: Int) -> [UInt64] {
         var words = StateCoder(rowCount: hostCount)
-        words.takeOut(RoundFacts(round))
-        if round.slotsRead { for reading in round.slots { words.takeOut(reading) } }
-        if round.ballotsRead { for reading in round.ballots { words.takeOut(reading) } }
+        words.encode(RoundFacts(round))
+        if round.slotsRead { for reading in round.slots { words.encode(reading) } }
+        if round.ballotsRead { for reading in round.ballots { words.encode(reading) } }
         return words.list
     }
 

@@ -120,7 +120,7 @@ struct CertificateRuleTests {
         _ = seen(&peers[1], slot(1, life(5), sequence: 11), 10)
         var book = DepartureBook(hostCount: 3)
         _ = seen(&peers[2], slot(2, life(7), sequence: 4, epoch: 2), 12)
-        book.note(host(2), peers[2], removed: host(1), removedIn: Epoch(2))
+        book.record(host(2), peers[2], removed: host(1), removedIn: Epoch(2))
         return (peers, book)
     }
 
@@ -167,11 +167,11 @@ struct CertificateRuleTests {
         var promised = slot(2, life(7), sequence: 5, epoch: 2)
         promised.grantAges[host(1)] = GrantAge(milliseconds: 500)
         _ = seen(&peers[2], promised, 13)
-        book.note(host(2), peers[2], removed: host(1), removedIn: Epoch(2))
+        book.record(host(2), peers[2], removed: host(1), removedIn: Epoch(2))
         #expect(evidence(peers, book) == at(12.5))
         // Only the first sight counts.
         _ = seen(&peers[2], slot(2, life(7), sequence: 6, epoch: 3), 40)
-        book.note(host(2), peers[2], removed: host(1), removedIn: Epoch(2))
+        book.record(host(2), peers[2], removed: host(1), removedIn: Epoch(2))
         #expect(evidence(peers, book) == at(12.5))
     }
 
@@ -231,7 +231,7 @@ struct CertificateRuleTests {
         record.slot.isOnlyLife = true
         record.judgeEarlierLives(at: at(100), Timing(.fast), unprovedEnd: .distantFuture)
         #expect(CertificateRule.immediate(record, number: IncarnationNumber(5)) == .newBoot)
-        record.noteOlder(life(5, boot: 1), at: at(101))
+        record.recordOlder(life(5, boot: 1), at: at(101))
         record.judgeEarlierLives(at: at(200), Timing(.fast), unprovedEnd: .distantFuture)
         #expect(
             CertificateRule.immediate(record, number: IncarnationNumber(5)) == nil,

@@ -13,9 +13,9 @@ struct LeaseRuleTests {
     @Test("LEASE-S runs G from the issue of the round's write")
     func storage() {
         var rule = LeaseRule()
-        rule.takeRound(issuedAt: at(10), grace: timing.grace)
+        rule.applyRound(issuedAt: at(10), grace: timing.grace)
         #expect(rule.until == at(14))
-        rule.takeRound(issuedAt: at(9), grace: timing.grace)
+        rule.applyRound(issuedAt: at(9), grace: timing.grace)
         #expect(rule.until == at(14))
         #expect(rule.ground == .storage)
     }
@@ -23,20 +23,20 @@ struct LeaseRuleTests {
     @Test("LEASE-M runs G from the issue of the heartbeat that was granted")
     func grant() {
         var rule = LeaseRule()
-        rule.takeGrant(issuedAt: .distantPast, grace: timing.grace)
+        rule.applyGrant(issuedAt: .distantPast, grace: timing.grace)
         #expect(!rule.hasStarted)
-        rule.takeGrant(issuedAt: at(7), grace: timing.grace)
+        rule.applyGrant(issuedAt: at(7), grace: timing.grace)
         #expect(rule.until == at(11) && rule.ground == .vouched)
     }
 
     @Test("LEASE-A: the oldest of the newest echoes; too old gives nothing")
     func allLost() {
         var rule = LeaseRule()
-        rule.takeAllLost(oldest: at(8), isAlone: false, now: at(10), grace: timing.grace)
+        rule.applyAllLost(oldest: at(8), isAlone: false, now: at(10), grace: timing.grace)
         #expect(rule.until == at(12))
         #expect(rule.ground == .allLost)
         var late = LeaseRule()
-        late.takeAllLost(oldest: at(5), isAlone: false, now: at(10), grace: timing.grace)
+        late.applyAllLost(oldest: at(5), isAlone: false, now: at(10), grace: timing.grace)
         #expect(!late.hasStarted)
     }
 

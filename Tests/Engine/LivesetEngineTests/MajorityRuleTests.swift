@@ -21,7 +21,7 @@ struct MajorityRuleTests {
             return record
         }
         let others = HostSet(first: peers.count).without(HostIndex(0))
-        rule.takeMajority(
+        rule.applyMajority(
             peers: peers,
             others: others,
             limit: .seconds(limit),

@@ -48,7 +48,7 @@ struct EngineWatchTests {
     func lease() {
         var watch = EngineWatch()
         func renew(_ seconds: Int) {
-            watch.take(.renewLease(until: at(Double(seconds + 20))), now: at(Double(seconds)))
+            watch.observe(.renewLease(until: at(Double(seconds + 20))), now: at(Double(seconds)))
         }
         renew(0)
         (15...74).forEach(renew)
@@ -60,13 +60,13 @@ struct EngineWatchTests {
     @Test("a loss is timed from the last heartbeat, even if the host lost its storage long before")
     func loss() {
         var watch = EngineWatch()
-        watch.take(view(1, .member), now: at(1))
-        watch.take(.announce(.peerSlotStale(peer, lastChange: at(10))), now: at(20))
-        watch.take(.announce(.peerUnheard(peer, lastHeard: at(100))), now: at(105))
-        watch.take(view(2, .removed, .silent), now: at(107))
+        watch.observe(view(1, .member), now: at(1))
+        watch.observe(.announce(.peerSlotStale(peer, lastChange: at(10))), now: at(20))
+        watch.observe(.announce(.peerUnheard(peer, lastHeard: at(100))), now: at(105))
+        watch.observe(view(2, .removed, .silent), now: at(107))
         #expect(watch.figures.losses[peer].certifiedAt == .distantFuture)
-        watch.take(view(3, .absent, .silent), now: at(130))
-        watch.take(view(4, .absent, .silent), now: at(200))
+        watch.observe(view(3, .absent, .silent), now: at(130))
+        watch.observe(view(4, .absent, .silent), now: at(200))
         let loss = watch.figures.losses[peer]
         #expect(
             [loss.lastSignAt, loss.noticedAt, loss.removedAt, loss.certifiedAt]
@@ -80,10 +80,10 @@ struct EngineWatchTests {
         var watch = EngineWatch()
         var life = Incarnation(number: IncarnationNumber(4), boot: BootID(1), nonce: .none)
         watch.heard(peer, as: life, now: at(1))
-        watch.take(view(1, .member), now: at(1))
+        watch.observe(view(1, .member), now: at(1))
         (life.number, life.boot) = (IncarnationNumber(5), BootID(isSameBoot ? 1 : 2))
         if isHeardFirst { watch.heard(peer, as: life, now: at(30)) }
-        watch.take(view(2, .absent, .knownDead), now: at(30))
+        watch.observe(view(2, .absent, .knownDead), now: at(30))
         watch.heard(peer, as: life, now: at(31))
         #expect(watch.figures.losses[peer].hasStayedUp == isSameBoot)
     }
@@ -91,8 +91,8 @@ struct EngineWatchTests {
     @Test("a clean leave is not a loss")
     func leave() {
         var watch = EngineWatch()
-        watch.take(view(1, .member), now: at(1))
-        watch.take(view(2, .removed, .left), now: at(2))
+        watch.observe(view(1, .member), now: at(1))
+        watch.observe(view(2, .removed, .left), now: at(2))
         #expect(watch.figures.losses[peer].number == .none)
     }
 }

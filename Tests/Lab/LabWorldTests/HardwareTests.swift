@@ -16,10 +16,10 @@ struct HardwareTests {
         for file in switches { try FileTree.write("0", to: file) }
         let card = try lab.bench("hardware", "lab1")
         try action(lab.plan.directory + "/lab1/dev")
-        var events = card.takeEvents()
+        var events = card.consumeEvents()
         for _ in 0..<600 where !events.contains(last) {
             LabPoller.wait(for: 100)
-            events += card.takeEvents()
+            events += card.consumeEvents()
         }
         #expect(switches.map { FileTree.text($0) } == ["1", "0"])
         return events

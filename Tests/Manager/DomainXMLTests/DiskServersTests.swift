@@ -62,7 +62,7 @@ struct DiskServersTests {
             """
         )
         var recorded = try #require(RecordedDomain(text: state.tree.document))
-        recorded.follow(state.tree, state: state, isStoredCurrent: true)
+        recorded.update(state.tree, state: state, isStoredCurrent: true)
         #expect(try DomainXML(recorded.text).disks.map(\.chain) == [["/base"], []])
     }
 }

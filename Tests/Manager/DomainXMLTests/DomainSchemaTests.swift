@@ -180,7 +180,7 @@ struct DomainSchemaTests {
     func chosenAddress() throws {
         var recorded = try #require(RecordedDomain(text: domain("<interface type='user'/>").tree.document))
         let live = try domain("<interface type='user'><mac address='52:54:00:00:00:01'/></interface>")
-        recorded.follow(live.tree, state: nil, isStoredCurrent: false)
+        recorded.update(live.tree, state: nil, isStoredCurrent: false)
         #expect(recorded.next == live.tree && recorded.stored == live.tree)
     }
 }

@@ -17,7 +17,7 @@ struct RecordedDomainTests {
     @Test func aRestartTakesPendingEditsAndTheDiskThatTheGuestWrites() throws {
         let edits = ["100": "200", "none": "writeback"]
         var recorded = try domain(edits)
-        recorded.follow(
+        recorded.update(
             try domain(["/base": "/overlay", "host-model": "custom"]).next,
             state: nil,
             isStoredCurrent: true
@@ -30,7 +30,7 @@ struct RecordedDomainTests {
     @Test func aStoredDefinitionThatIsNotReadFollowsTheGuestsDisk() throws {
         var recorded = try domain()
         let live = try domain(["/base": "/overlay", "raw": "qcow2"])
-        recorded.follow(live.next, state: nil, isStoredCurrent: false)
+        recorded.update(live.next, state: nil, isStoredCurrent: false)
         #expect(recorded == live)
     }
 
@@ -42,7 +42,7 @@ struct RecordedDomainTests {
             ])
         }
         var recorded = try with("vdb")
-        recorded.follow(try with("vdc").next, state: nil, isStoredCurrent: true)
+        recorded.update(try with("vdc").next, state: nil, isStoredCurrent: true)
         let disks = recorded.next["devices"]?.all("disk") ?? []
         #expect(
             disks.count == 3 && disks.filter { $0["address"] != nil }.map { DomainDisk($0).target } == ["vdb"]
@@ -54,7 +54,7 @@ struct RecordedDomainTests {
     private func follow(_ stored: RecordedDomain, _ states: RecordedDomain...) -> RecordedDomain? {
         states.reduce(states.first) { former, live in
             var recorded = stored
-            recorded.follow(live.next, state: nil, isStoredCurrent: true, former: former)
+            recorded.update(live.next, state: nil, isStoredCurrent: true, former: former)
             return RecordedDomain(text: recorded.text)
         }
     }

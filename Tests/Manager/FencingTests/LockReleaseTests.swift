@@ -184,10 +184,10 @@ struct LockReleaseTests {
         let changes: [(Int, UInt32)] = [(0, 9), (2, 1), (4, .max), (5, 2), (6, 10017), (7, .max), (9, 43)]
         let bad = changes.map { index, word in good.enumerated().map { $0 == index ? word : $1 } }
         for words in bad + good.indices.map({ Array(good.prefix($0)) }) {
-            #expect(throws: NFSTakeOver.Failure.self) { try talk.take(reply(words)) }
+            #expect(throws: NFSTakeOver.Failure.self) { try talk.advance(reply(words)) }
         }
         #expect(NFSTakeOver.isWhole(reply(good)) && !NFSTakeOver.isWhole(reply(good).dropLast()))
-        try talk.take(reply(good))
+        try talk.advance(reply(good))
         #expect(talk.step == .createSession && !talk.hasReleased)
     }
 }

@@ -120,7 +120,7 @@ final class DiskRegisterTests {
         var trail = DiskTrail(nil)
         for night in 0..<100 {
             try make("night\(night)", at: Double(2000 + night), content: overlayHeader(base: "db"))
-            for disk in ["db", "night\(night)", "db"] { trail.follow(open: [path(disk)]) }
+            for disk in ["db", "night\(night)", "db"] { trail.update(open: [path(disk)]) }
             trail.date(at: Int64(2000 + night))
         }
         change = { $0.trail = trail }

@@ -20,7 +20,7 @@ struct RBDTests {
             "<disk><source protocol='rbd' name='rbd/a'/><target dev='vda'/></disk>"
         )
         state.track("a", disks: disks, isWantedOn: true)
-        _ = state.follow(["a": run])
+        _ = state.update(["a": run])
     }
 
     /// The next look, 10 s later; the watchers on this host begin with `own`.
@@ -34,8 +34,8 @@ struct RBDTests {
         let due = state.look(at: try #require(state.vms["a"]?.disks), now: now)
         var answer = RBDInspection.Answer(findings: [RBDInspection.Finding(error: error, watchers: watchers)])
         (answer.local, answer.blocklisted) = (Set(watchers.filter { $0.hasPrefix("own") }), blocklisted)
-        _ = state.follow(["a": run])
-        state.take(answer, of: due, failedTargets: ["a": failed], now: now)
+        _ = state.update(["a": run])
+        state.apply(answer, of: due, failedTargets: ["a": failed], now: now)
         var guest = Guest(
             name: "a",
             state: .running,

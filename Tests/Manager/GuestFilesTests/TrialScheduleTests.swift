@@ -16,19 +16,19 @@ struct TrialScheduleTests {
 
     @Test func aChangeEndsAProof() {
         var book = TrialSchedule()
-        book.follow(["a": 1], now: time(0))
+        book.update(["a": 1], now: time(0))
         #expect(!isDue(book, at: 9) && isDue(book, at: 10))
-        book.note(TrialSchedule.Entry(fingerprint: 1, wallSeconds: 7), of: "a", now: time(10))
-        book.follow(["a": 1], now: time(20))
+        book.record(TrialSchedule.Entry(fingerprint: 1, wallSeconds: 7), of: "a", now: time(10))
+        book.update(["a": 1], now: time(20))
         #expect(!isDue(book, at: 1000) && book.current["a"]?.wallSeconds == 7)
-        book.follow(["a": 2], now: time(30))
+        book.update(["a": 2], now: time(30))
         #expect(book.current.isEmpty && !isDue(book, at: 39) && isDue(book, at: 40))
     }
 
     @Test func aProofIsRenewedDailyAndAfterAFailedMigration() {
         var book = TrialSchedule()
-        book.follow(["a": 1], now: time(0))
-        book.note(TrialSchedule.Entry(fingerprint: 1, wallSeconds: 7), of: "a", now: time(10))
+        book.update(["a": 1], now: time(0))
+        book.record(TrialSchedule.Entry(fingerprint: 1, wallSeconds: 7), of: "a", now: time(10))
         #expect(book.due(after: .seconds(10), now: time(90_000), wallSeconds: 90_000) == ["a"])
         #expect(!isDue(book, at: 11))
         book.doubt("a")
@@ -37,10 +37,10 @@ struct TrialScheduleTests {
 
     @Test func aFailureIsTriedAgainLaterEachTime() {
         var book = TrialSchedule()
-        book.follow(["a": 1], now: time(0))
-        book.note(TrialSchedule.Entry(fingerprint: 1, wallSeconds: 7, error: "no"), of: "a", now: time(10))
+        book.update(["a": 1], now: time(0))
+        book.record(TrialSchedule.Entry(fingerprint: 1, wallSeconds: 7, error: "no"), of: "a", now: time(10))
         #expect(!isDue(book, at: 19) && isDue(book, at: 20))
-        book.note(nil, of: "a", now: time(20))
+        book.record(nil, of: "a", now: time(20))
         #expect(book.current["a"]?.error == "no" && !isDue(book, at: 39) && isDue(book, at: 40))
     }
 

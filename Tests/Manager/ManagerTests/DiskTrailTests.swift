@@ -6,7 +6,7 @@ struct DiskTrailTests {
     /// The disks for which a boot with `defined` is held, after the guest has written each set in turn.
     private func held(_ runs: [Set<String>], booting defined: Set<String>) -> [String] {
         var trail = DiskTrail(nil)
-        for open in runs { trail.follow(open: open) }
+        for open in runs { trail.update(open: open) }
         return trail.holds(writing: defined.contains).compactMap { hold in
             if case .leftDisk(let disk, _) = hold { disk } else { nil }
         }

@@ -28,7 +28,7 @@ struct HoldTests {
             report = NewDefinition(live, of: vm, recorded: vm.definitionHash, former: report)
             guard let report, hasMaster || index == words.count - 1 else { continue }
             vm.definitionHash = report.text
-            vm.takeNeeds(of: report)
+            vm.applyNeeds(of: report)
         }
     }
 

@@ -65,7 +65,7 @@ private final class AgreedDaemon: DaemonPort {
     func report(_ guests: GuestsCommand) throws(DaemonFailure) { saysRunning = guests.running }
     func leave(by: String) throws(DaemonFailure) { throw DaemonFailure("not in this test") }
     func rejoin() throws(DaemonFailure) { throw DaemonFailure("not in this test") }
-    func takeMastership(host: String, why: String) throws(DaemonFailure) {
+    func claimMastership(host: String, why: String) throws(DaemonFailure) {
         throw DaemonFailure("not in this test")
     }
     func fence(hasLostDisk: Bool) throws(DaemonFailure) { throw DaemonFailure("not in this test") }

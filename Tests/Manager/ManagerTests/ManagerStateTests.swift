@@ -71,15 +71,15 @@ struct ManagerStateTests {
         let first = core.nextWrite()
         #expect(first?.payload.master?.vms.isEmpty == true)
         turn(&core)
-        #expect(core.takeJournal().isEmpty)
+        #expect(core.consumeJournal().isEmpty)
         core.writeEnded(succeeded: false)
         turn(&core)
-        #expect(core.takeJournal().isEmpty)
+        #expect(core.consumeJournal().isEmpty)
         #expect(core.nextWrite()?.payload.master == first?.payload.master)
         core.writeEnded(succeeded: true)
         #expect(core.role == .acting(epoch: PoolFixture.epoch))
         turn(&core)
-        #expect(!core.takeJournal().isEmpty)
+        #expect(!core.consumeJournal().isEmpty)
         #expect(core.nextWrite()?.payload.master?.vm("db") != nil)
     }
 

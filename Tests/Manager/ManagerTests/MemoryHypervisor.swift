@@ -84,7 +84,7 @@ final class MemoryHypervisor: HypervisorDriver {
     func setAutostart(_ uuid: String, _ isOn: Bool) {}
     func startByHand(_ uuid: String) -> Bool { false }
     func guardStarts(of uuids: Set<String>, disks: GuardedDisks) {}
-    func takeNews() -> [StoreNews] { [] }
+    func consumeNews() -> [StoreNews] { [] }
     func watchPeers(_ addresses: Set<String>, polling: Set<String>) {}
     func liveDefinition(of guest: PeerGuest, recorded: String) -> LiveDefinition? { nil }
 

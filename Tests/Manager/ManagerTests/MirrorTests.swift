@@ -216,7 +216,7 @@ struct MirrorTests {
         #expect(!MirrorRule(mirror, on: "lab1", own: frozen, peer: new).admitsPeer)
         let actions = MirrorRule(mirror, on: "lab2", own: new, peer: frozen).actions
         #expect(actions == (token == "present" ? [.connect] : []))
-        new.follow(MirrorDevice(), at: nil)
+        new.update(MirrorDevice(), at: nil)
         #expect(!MirrorRule(mirror, on: "lab2", own: new, peer: frozen).isAdmitted)
     }
 

@@ -174,7 +174,7 @@ struct NewerDefinitionTests {
         var vm = try #require(db)
         var live = LiveDefinition(text: "x", needs: vm.needs)
         (live.openDisks, live.emulatorDisks) = (["/old"], ["/overlay"])
-        vm.takeNeeds(of: try #require(NewDefinition(live, of: vm, recorded: "x")))
+        vm.applyNeeds(of: try #require(NewDefinition(live, of: vm, recorded: "x")))
         #expect(vm.preconditions.holds == [.leftDisk(disk: "/old", successors: ["/overlay"])])
         live.emulatorDisks = nil
         #expect(NewDefinition(live, of: vm, recorded: "x") == nil)

@@ -297,7 +297,7 @@ struct PoolAlertsTests {
         }
         owed.add([event("old")], now: MonotonicInstant(nanoseconds: 0))
         owed.add([event("new")], now: MonotonicInstant(nanoseconds: 61_000_000_000))
-        #expect(owed.takeAll().map(\.name) == ["new"])
-        #expect(owed.takeAll().isEmpty)
+        #expect(owed.consumeAll().map(\.name) == ["new"])
+        #expect(owed.consumeAll().isEmpty)
     }
 }

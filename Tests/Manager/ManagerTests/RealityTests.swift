@@ -54,7 +54,7 @@ struct RealityTests {
         run()
         try reportDrift("copied twice")
         var trail = DiskTrail(pool.record.vm("db")?.needs)
-        for disk in ["/second", "/third"] { trail.follow(open: [disk]) }
+        for disk in ["/second", "/third"] { trail.update(open: [disk]) }
         pool.reports[1]?.hypervisor?.drifts[0].definition?.diskTrail = trail
         pool.reports[1]?.hypervisor?.drifts[0].definition?.needs?.disks = ["/third": .write]
         pool.decide(&decider)

@@ -81,13 +81,13 @@ struct RecordSettingsTests {
         var changes: [Bool] = []
         for text in [mail(to: "a@x"), mail(to: "a@x"), mail(to: "nobody")] {
             record.alerts = text
-            changes.append(store.follow(record))
+            changes.append(store.update(record))
         }
         var next = start()
-        changes.append(next.follow(nil))
+        changes.append(next.update(nil))
         #expect(changes == [true, false, false, false])
         #expect([store, next].allSatisfy { $0.settings.receivers.map(\.to) == [["a@x"]] })
-        _ = next.follow(RecordSettings())
+        _ = next.update(RecordSettings())
         #expect(start().settings.receivers.isEmpty)
     }
 }

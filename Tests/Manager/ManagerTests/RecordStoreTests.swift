@@ -34,7 +34,7 @@ private struct Storage {
     func events() -> [RecordEvent] {
         let deadline = BootClock().now() + .seconds(120)
         while BootClock().now() < deadline {
-            let events = store.takeEvents()
+            let events = store.consumeEvents()
             if !events.isEmpty { return events }
             _ = waker.wait(until: deadline)
         }

@@ -56,7 +56,7 @@ struct SamplePool {
         let order = StartOrder(
             host: host,
             number: 3,
-            orderID: record.takeOrderID(),
+            orderID: record.allocateOrderID(),
             masterNumber: 1,
             issued: RecordVersion(epoch: 40, sequence: UInt64(below(3000))),
             cause: .requested,

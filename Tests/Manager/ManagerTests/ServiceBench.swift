@@ -99,13 +99,13 @@ final class ServiceBench: ServiceDaemonPort, WorkPort, AlertPort, ServiceSharedP
     var wallMilliseconds: Int64 { time.nanoseconds / 1_000_000 }
     func begin(_ job: ServiceJob) { jobs.append(job) }
     func cancel(call id: Int) { deeds.append("cancel") }
-    func takeResults() -> [ServiceJob.Result] { exchange(&results, with: []) }
+    func consumeResults() -> [ServiceJob.Result] { exchange(&results, with: []) }
 
     func log(_ event: EventReport) { deeds.append(event.name) }
     func show(_ event: EventReport) {}
     func runHooks(for event: EventReport) {}
-    func take(_ incidents: [Incident], isSender: Bool) {}
+    func submit(_ incidents: [Incident], isSender: Bool) {}
 
-    func takeRearmingPlans() -> [RearmingPlan?] { exchange(&plans, with: []) }
+    func consumeRearmingPlans() -> [RearmingPlan?] { exchange(&plans, with: []) }
     func publish(_ view: ServiceView) { published = view }
 }

@@ -49,10 +49,10 @@ struct ServiceLoopTests {
         workers.run(failure: { $0 }, { gate.wait(until: deadline) ? "slow" : "never let go" })
         workers.run(failure: { $0 }, { "quick" })
         _ = waker.wait(until: deadline)
-        #expect(workers.takeOutcomes() == ["quick"])
+        #expect(workers.consumeOutcomes() == ["quick"])
         gate.wake()
         _ = waker.wait(until: deadline)
-        #expect(workers.takeOutcomes() == ["slow"])
+        #expect(workers.consumeOutcomes() == ["slow"])
     }
 
     @Test("a host reports no facts before it has looked at its watchdog")

@@ -22,10 +22,10 @@ struct UnprotectedGuestsTests {
     func memory() {
         var (guests, vm) = (UnprotectedGuests(), VMEntry(name: "b", memoryMiB: 1, definitionHash: ""))
         vm.spec.priority = .restart
-        #expect(guests.note(domains(running: true), vms: ["b": vm], now: now) == ["a"])
-        #expect(guests.note(domains(running: false), vms: ["b": vm], now: now + .seconds(600)) == ["a"])
+        #expect(guests.update(domains(running: true), vms: ["b": vm], now: now) == ["a"])
+        #expect(guests.update(domains(running: false), vms: ["b": vm], now: now + .seconds(600)) == ["a"])
         #expect(!guests.isIdle)
-        #expect(guests.note(domains(running: false), vms: ["b": vm], now: now + .seconds(606)) == nil)
+        #expect(guests.update(domains(running: false), vms: ["b": vm], now: now + .seconds(606)) == nil)
         #expect(guests.isIdle)
     }
 

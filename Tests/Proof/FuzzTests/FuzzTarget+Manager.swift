@@ -97,7 +97,7 @@ extension FuzzTarget {
         return [replies.flatMap { $0 }, XDR.record([1, 1, 0, 0, 0, 0, 662]), Array("0.7".utf8)]
     } run: { input in
         var (talk, rest) = (NFSTakeOver(client: "lab2", minorVersion: 1, verifier: 0), input)
-        while let step = talk.step, NFSTakeOver.isWhole(rest), (try? talk.take(rest)) != nil {
+        while let step = talk.step, NFSTakeOver.isWhole(rest), (try? talk.advance(rest)) != nil {
             _ = talk.request(step)
             rest = Array(rest.dropFirst(4 + Int(XDR.words(rest.prefix(4))[0] & 0xFFFF)))
         }

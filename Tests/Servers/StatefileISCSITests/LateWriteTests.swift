@@ -110,7 +110,7 @@ struct LateWriteTests {
             try giveUp(&original, cable)
         }
         cable.plug(.holding)
-        clone.takeOverAgain()
+        clone.resetTakeover()
         #expect(clone.pathOfFormerWrites != nil)
         _ = try clone.open(until: clock.now() + .seconds(20))
         #expect(clone.pathOfFormerWrites == nil)

@@ -8,29 +8,29 @@ struct WordsOfUnitsTests {
     @Test("a capacity is counted in blocks, from the last one's number")
     func capacity() {
         var unit = UnitFacts()
-        let isTaken = unit.takeCapacity(
+        let isTaken = unit.parseCapacity(
             [0, 0, 0, 0, 0, 0, 0x1F, 0xFF, 0, 0, 2, 0] + [UInt8](repeating: 0, count: 20)
         )
         #expect(isTaken)
         #expect(unit.blockBytes == 512)
         #expect(unit.byteCount == 4 << 20)
-        let isShortTaken = unit.takeCapacity([0, 0, 0, 0])
+        let isShortTaken = unit.parseCapacity([0, 0, 0, 0])
         #expect(!isShortTaken)
     }
 
     @Test("a capacity that cannot be is no trap")
     func absurdCapacity() {
         var unit = UnitFacts()
-        _ = unit.takeCapacity([UInt8](repeating: 0xFF, count: 32))
+        _ = unit.parseCapacity([UInt8](repeating: 0xFF, count: 32))
         #expect(unit.blockCount == 0)
     }
 
     @Test("the mode header reports write protection and FUA")
     func modes() {
         var unit = UnitFacts()
-        unit.takeModes([3, 0, 0x90, 0])
+        unit.parseModes([3, 0, 0x90, 0])
         #expect(unit.isWriteProtected && unit.hasFUA)
-        unit.takeModes([3, 0, 0, 0])
+        unit.parseModes([3, 0, 0, 0])
         #expect(!unit.isWriteProtected && !unit.hasFUA)
     }
 
@@ -42,7 +42,7 @@ struct WordsOfUnitsTests {
         func identity(_ parts: [[UInt8]]) -> UnitIdentity {
             var identity = UnitIdentity()
             let body = parts.flatMap { $0 }
-            identity.takeDesignators([0, 0x83, 0, UInt8(body.count)] + body)
+            identity.parseDesignators([0, 0x83, 0, UInt8(body.count)] + body)
             return identity
         }
         #expect(identity([naa, vendor, port]) == identity([vendor, naa]))
@@ -56,10 +56,10 @@ struct WordsOfUnitsTests {
     @Test("a serial number is taken, and a page that is cut short is no trap")
     func serial() {
         var identity = UnitIdentity()
-        identity.takeSerial([0, 0x80, 0, 4] + Array("  A1".utf8))
+        identity.parseSerial([0, 0x80, 0, 4] + Array("  A1".utf8))
         #expect(identity.words(unlike: UnitIdentity()) == "serial number A1")
-        identity.takeSerial([0, 0x80, 0, 200, 66])
-        identity.takeDesignators([0, 0x83, 0, 20, 1, 3, 0, 16, 1, 2])
+        identity.parseSerial([0, 0x80, 0, 200, 66])
+        identity.parseDesignators([0, 0x83, 0, 20, 1, 3, 0, 16, 1, 2])
         #expect(identity.serial == [66])
         #expect(identity.names.isEmpty)
     }

@@ -200,15 +200,15 @@ import Testing
         var former: StaleWriteGuard? = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .seconds(60))
         #expect(former?.isOver(now: start) == true)
         // A write that ended well leaves nothing behind.
-        #expect(former?.noteWriteUnderWay() == true)
-        former?.noteWrites(mayLandUntil: .distantPast)
+        #expect(former?.recordWriteUnderWay() == true)
+        former?.recordWrites(mayLandUntil: .distantPast)
         former = nil
         #expect(next(at: start).isOver)
 
         // One that failed may land until its time is over, however many runs begin meanwhile.
         former = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .seconds(60))
         #expect(former?.isOver(now: start) == true)
-        former?.noteWrites(mayLandUntil: start + .seconds(60))
+        former?.recordWrites(mayLandUntil: start + .seconds(60))
         former = nil
         #expect(next(at: start + .seconds(5)).obstacle == .waiting(until: start + .seconds(60)))
         #expect(next(at: start + .seconds(59)).obstacle == .waiting(until: start + .seconds(60)))
@@ -217,7 +217,7 @@ import Testing
         // The outcome of a request that was in flight when the process was killed is unknown.
         former = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .seconds(60))
         #expect(former?.isOver(now: start + .seconds(100)) == true)
-        #expect(former?.noteWriteUnderWay() == true)
+        #expect(former?.recordWriteUnderWay() == true)
         former = nil
         #expect(next(at: start + .seconds(110)).obstacle == .waiting(until: start + .seconds(170)))
         #expect(next(at: start + .seconds(169)).obstacle == .waiting(until: start + .seconds(170)))

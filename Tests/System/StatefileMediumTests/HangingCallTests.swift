@@ -35,7 +35,7 @@ private struct HangingDevice: FlatStatefileDevice, ~Copyable {
         return !isOpen
     }
 
-    func takeOverAgain() {}
+    func resetTakeover() {}
     mutating func close() { isOpen = false }
 
     mutating func read(
@@ -65,7 +65,7 @@ private struct HangingDevice: FlatStatefileDevice, ~Copyable {
     }
 
     mutating func settle(until deadline: MonotonicInstant) {}
-    mutating func takeBackWhatWasMade(until deadline: MonotonicInstant) { close() }
+    mutating func removeCreatedFiles(until deadline: MonotonicInstant) { close() }
 }
 
 /// Keeps the bytes of a format.

@@ -20,7 +20,7 @@ struct AuditReport: Codable {
     var isOff: Bool { findings.contains { $0.severity != .note && $0.severity != .pending } }
 
     /// Takes the conditions as findings, and leaves out those with these codes.
-    mutating func take(_ conditions: [Condition], ignoring codes: [Condition.Code]) {
+    mutating func setFindings(_ conditions: [Condition], ignoring codes: [Condition.Code]) {
         // Drop `oneNetwork` for a host with `oneCable`, which implies it and has the same remedy.
         let cabled = conditions.filter { $0.code == .oneCable }.map(\.subject)
         let all = ConditionReport.all(

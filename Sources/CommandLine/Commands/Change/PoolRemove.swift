@@ -64,7 +64,7 @@ struct PoolRemove: ParsableCommand {
             let emptying = MaintenanceRequest(host: try connection.host(host).row, isOn: true)
             try connection.submit(emptying, by: changing.asker.name, wait: 15).requireAnswer()
             let advice = "\(host) has not left yet, and is not removed; see 'holdfast why \(host)'"
-            try connection.follow(emptying, for: .seconds(3600), changing.output, advice: advice)
+            try connection.showProgress(emptying, for: .seconds(3600), changing.output, advice: advice)
         }
         try changing.finish(.remove(host: host), "remove the host \(host)")
         if !changing.output.json {

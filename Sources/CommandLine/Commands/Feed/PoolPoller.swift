@@ -105,8 +105,9 @@ struct PoolPoller {
     }
 
     mutating func refreshEvents() {
-        let news = daemonEvents.takeIfThere() + (picture.managerAnswers ? managerEvents.takeIfThere() : [])
-        _ = (daemonEvents.takeRemarks(), managerEvents.takeRemarks())
+        let news =
+            daemonEvents.consumeIfThere() + (picture.managerAnswers ? managerEvents.consumeIfThere() : [])
+        _ = (daemonEvents.consumeRemarks(), managerEvents.consumeRemarks())
         guard !news.isEmpty else { return }
         picture.losses = (try? daemon.call(LivesetCommand()))?.losses ?? []
         let all = (picture.events + news).sorted { $0.atNanoseconds < $1.atNanoseconds }

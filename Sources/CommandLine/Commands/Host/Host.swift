@@ -44,7 +44,7 @@ extension OrderCommand {
             return try order(kind.command(by: name))
         }
         _ = try connection.row(host)
-        connection.noteBlindness(output)
+        connection.printBlindness(output)
         try output.say(connection.ask(host, HostOrderRequest(host: host, order: kind), by: name).text)
     }
 }

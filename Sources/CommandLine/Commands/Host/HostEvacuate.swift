@@ -93,7 +93,7 @@ struct ShutdownEvacuation {
             report = (try? look()) ?? report
             for (vm, outcome) in (report.outcomes ?? [:]).sorted(by: { $0.key < $1.key })
             where shown.insert(vm).inserted {
-                output.note("\(vm) \(outcome)")
+                output.printStep("\(vm) \(outcome)")
             }
             let held = report.heldVMs ?? []
             if held.isEmpty, report.isInMaintenance || elapsed > .seconds(5) { return }

@@ -70,7 +70,7 @@ struct HostLeave: OrderCommand {
             do throws(CommandFailure) {
                 try ShutdownEvacuation(host: name, connection: connection, output: output).run(by: asker.name)
             } catch {
-                output.note(error.message)
+                output.printStep(error.message)
             }
         }
         let deadline = now + wait
@@ -105,7 +105,7 @@ struct HostLeave: OrderCommand {
                 $0.name != status.host && [.member, .leaving].contains($0.state)
             }
             guard runsCeph, !members.isEmpty, members.allSatisfy(\.isInMaintenance) else { return }
-            if !hasSaid { output.note("Ceph keeps running here until the other hosts have left") }
+            if !hasSaid { output.printStep("Ceph keeps running here until the other hosts have left") }
             hasSaid = true
             usleep(500_000)
         }
@@ -123,17 +123,17 @@ struct HostLeave: OrderCommand {
 
     private func fence(_ host: String, _ error: any Error) throws {
         let reason = (error as? CommandFailure)?.message ?? "\(error)"
-        output.note("\(host) cannot leave (\(reason)): it fences itself")
+        output.printStep("\(host) cannot leave (\(reason)): it fences itself")
         try order(FenceCommand(host: host, by: asker.name))
     }
 
     private func waitUntilLeft(_ name: String, _ deadline: Double) throws {
         for _ in Polling(for: .seconds(deadline - now)) where try daemon().phase == .left {
             let fencing = try daemon().fencing
-            if !fencing.isArmed { return output.note("\(name) has left, and is disarmed") }
+            if !fencing.isArmed { return output.printStep("\(name) has left, and is disarmed") }
             guard fencing.isUnstoppable == true else { continue }
             let caution = "its watchdog cannot be stopped (nowayout) and is fed on: do not kill holdfastd"
-            return output.note("\(name) has left; \(caution)")
+            return output.printStep("\(name) has left; \(caution)")
         }
         let state = try daemon().phase.rawValue
         throw CommandFailure(

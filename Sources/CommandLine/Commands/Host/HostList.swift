@@ -47,7 +47,7 @@ enum HostListText {
             .init("\(host.totalMiB) MiB"),
             .init("\(host.freeMiB) MiB"),
             .init(host.facts?.version ?? "-"),
-            .init(note(of: host, among: hosts)),
+            .init(remark(of: host, among: hosts)),
         ]
     }
 
@@ -60,7 +60,7 @@ enum HostListText {
     }
 
     /// The host's problems or, if it has none, why it accepts no VMs; then its settings.
-    private static func note(of host: HostSummary, among hosts: [HostSummary]) -> String {
+    private static func remark(of host: HostSummary, among hosts: [HostSummary]) -> String {
         let settings = (host.settings ?? [:]).sorted { $0.key > $1.key }.map { "\($0.key)=\($0.value)" }
         return [remark(on: host, among: hosts), settings.joined(separator: " ")].filter { !$0.isEmpty }
             .joined(separator: "; ")

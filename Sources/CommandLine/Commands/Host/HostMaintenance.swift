@@ -74,13 +74,13 @@ struct HostMaintenance: RequestCommand {
         let target = try connection.host(host)
         let name = target.name
         if state == .on, let fall = connection.forecast(without: name) {
-            output.note("without \(name), \(fall)")
+            output.printStep("without \(name), \(fall)")
         }
         if dryRun {
             var question = HostEvacuationCommand(host: name)
             question.restarts = restart
             let report = try connection.ask(.manager, question)
-            connection.noteBlindness(output)
+            connection.printBlindness(output)
             try output.show(report) { EvacuationText.of(report, $0) }
             if report.refusal != nil || report.steps.contains(where: { $0.target == nil }) {
                 throw ExitCode(ExitStatus.refused.rawValue)
@@ -95,11 +95,13 @@ struct HostMaintenance: RequestCommand {
         guard untilLeft > 0, !noWait, waiting.wait > 0 else { return }
         let advice = "\(name) has not left yet, and keeps trying; see 'holdfast why \(name)'"
         do throws(CommandFailure) {
-            try connection.follow(change, for: .seconds(untilLeft), output, advice: advice)
+            try connection.showProgress(change, for: .seconds(untilLeft), output, advice: advice)
         } catch {
             guard state == .off else { throw error }
             // The maintenance is over even if the host is still off, so that is no failure.
-            output.note("\(name) has not joined after 30 s. Switch it on, or run 'holdfast status' there")
+            output.printStep(
+                "\(name) has not joined after 30 s. Switch it on, or run 'holdfast status' there"
+            )
         }
     }
 }

@@ -90,7 +90,7 @@ struct Arming {
     }
 
     /// Disarms every host and cancels the request to enable the pool.
-    func takeBack(by name: String?) throws(CommandFailure) {
+    func cancel(by name: String?) throws(CommandFailure) {
         let deadline = clock.now() + Arming.aftermath
         var refusal: CommandFailure?
         var isTaken = false

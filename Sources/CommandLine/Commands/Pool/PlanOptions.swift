@@ -22,7 +22,7 @@ struct PlanOptions: ParsableArguments {
 
     func run(_ connection: Connection, _ output: Output) throws {
         let pool = try connection.ask(.manager, PoolPlanCommand()).pool
-        connection.noteBlindness(output)
+        connection.printBlindness(output)
         let names = (fail ?? "").split(separator: ",").map { $0.trimmed }.filter { !$0.isEmpty }
         let answer: PoolAnswer
         do throws(SavedPoolError) {

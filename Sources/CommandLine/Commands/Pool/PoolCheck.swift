@@ -46,7 +46,7 @@ struct PoolCheck: ParsableCommand {
     }
 
     func run() throws {
-        connection.noteBlindness(output)
+        connection.printBlindness(output)
         let report = try audit()
         try output.show(report, report.text)
         if report.isOff { throw ExitCode(ExitStatus.reduced.rawValue) }
@@ -82,7 +82,7 @@ struct PoolCheck: ParsableCommand {
             report.unanswered.append(host)
             found.append(Condition(.noAnswer, .host(host)))
         }
-        report.take(
+        report.setFindings(
             found,
             ignoring: managers.acknowledged + ignore.compactMap { Condition.Code(rawValue: $0) }
         )

@@ -107,7 +107,7 @@ struct PoolEnable: ParsableCommand {
             connection.record("switch high availability on", by: asker.name)
             return try report(.active, "high availability is on: \(arming.members)", found)
         }
-        try arming.takeBack(by: asker.name)
+        try arming.cancel(by: asker.name)
         let after = EnableCheck(try connection.ask(.manager, HostListCommand()), statefile: address)
         let reasons = arming.isRefused ? nil : after.reasons(of: arming.missing).map { ": \($0)" }
         let message =

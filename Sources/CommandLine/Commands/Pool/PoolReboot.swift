@@ -64,7 +64,7 @@ struct PoolReboot: RequestCommand {
             return try request(CancelSequenceRequest(token: present.request.token))
         }
         if let present, hosts.isEmpty, !dryRun {
-            output.note("\(present.by) has begun the reboots already")
+            output.printStep("\(present.by) has begun the reboots already")
             return try finish(present.request)
         }
         let plan = try plan()
@@ -105,7 +105,7 @@ struct PoolReboot: RequestCommand {
         )
         let answer = try submit(sequence, waitingAtLeast: 15)
         guard !noWait, answer.state == .accepted else { return try conclude(answer) }
-        output.note(answer.message)
+        output.printStep(answer.message)
         try finish(sequence)
     }
 
@@ -121,7 +121,12 @@ struct PoolReboot: RequestCommand {
 
     private func finish(_ sequence: SequenceRequest) throws(CommandFailure) {
         do throws(CommandFailure) {
-            try connection.follow(sequence, for: .seconds(7 * 86_400), output, advice: "the pool goes on")
+            try connection.showProgress(
+                sequence,
+                for: .seconds(7 * 86_400),
+                output,
+                advice: "the pool goes on"
+            )
         } catch { throw CommandFailure(error.status, "\(error.message); \(advice)") }
         try output.say("all hosts have rebooted, and their VMs are back")
     }

@@ -58,6 +58,6 @@ struct PoolShutDown: RequestCommand {
             try limitSeconds() ?? connection.ask(.manager, PoolGetCommand()).shutdownLimitSeconds
             ?? RecordSettings.defaultShutdownLimitSeconds
         let advice = "they did not stop within \(seconds) s; see 'holdfast vm list'"
-        try connection.follow(shutdown, for: .seconds(Double(seconds + 20)), output, advice: advice)
+        try connection.showProgress(shutdown, for: .seconds(Double(seconds + 20)), output, advice: advice)
     }
 }

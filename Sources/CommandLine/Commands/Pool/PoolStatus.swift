@@ -27,7 +27,7 @@ struct PoolStatus: ParsableCommand {
     func run() throws {
         guard !plan.isGiven else { return try plan.run(connection, output) }
         let report = try connection.ask(.manager, PoolPlanCommand())
-        connection.noteBlindness(output)
+        connection.printBlindness(output)
         let hostCount = (try? connection.ask(.daemon, StatusCommand()))?.members.count
         try output.show(report) { PoolStatusText(report: report, ink: $0, hostCount: hostCount).text }
         if report.isOvercommitted || !report.exceptions.isEmpty || report.answer.brokenRules != nil {

@@ -29,7 +29,7 @@ struct PoolVersions: ParsableCommand {
             hosts: report.hosts,
             waiting: PoolVersions.waiting(report)
         )
-        connection.noteBlindness(output)
+        connection.printBlindness(output)
         try output.show(shown) { ink in
             var table = TextTable(["HOST", "VERSION", "FEATURE LEVEL", "MEMBER"])
             for host in report.hosts {

@@ -95,7 +95,7 @@ struct RuleAdd: RequestCommand {
             let fall = connection.forecast({ $0.rules = ($0.rules ?? []).filter { $0.name != name } + [rule] }
             )
         {
-            output.note("with this rule, \(fall)")
+            output.printStep("with this rule, \(fall)")
         }
         var change = PoolSettingsChange()
         change.rules = [rule]

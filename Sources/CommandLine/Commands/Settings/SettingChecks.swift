@@ -16,7 +16,7 @@ enum SettingChecks {
             if key == "ready", case .program(let path) = ReadinessCheck(text),
                 !OwnProcess.mayExecute(path)
             {
-                output.note("warning: ready: this host has no program \(path), which every host needs")
+                output.printStep("warning: ready: this host has no program \(path), which every host needs")
             }
             guard key.hasPrefix("alerts.receivers."), key.hasSuffix(".url") || key.hasSuffix(".proxy"),
                 let url = URL(string: text),
@@ -24,7 +24,7 @@ enum SettingChecks {
                 let port = url.port.flatMap(UInt16.init(exactly:)) ?? ports[url.scheme ?? ""],
                 !TCPPort.accepts(host, port)
             else { continue }
-            output.note(
+            output.printStep(
                 "warning: \(key): \(host) does not answer on port \(port); try it with 'holdfast alerts test'"
             )
         }
@@ -39,7 +39,7 @@ enum SettingChecks {
         }
         let path = Folder.resolved(folder)
         guard (try? MountTable())?.mount(holding: path)?.isLocal == true else { return }
-        output.note(
+        output.printStep(
             "warning: \(key): \(folder) is on a local file system; that works only if this host exports it"
         )
     }

@@ -92,7 +92,7 @@ struct PoolCreate: ParsableCommand {
         ]
         let proposal = (["A new pool:"] + HostSetup.proposal(settings) + probe).joined(separator: "\n")
         if let warning = settings.statefile.source.address.path.flatMap(LocalDisk.warning) {
-            output.note(warning)
+            output.printStep(warning)
         }
         if confirmation.yes, !output.json { print(proposal) }
         let effect = "\nThe watchdog will be armed: it resets this host if Holdfast stops working."

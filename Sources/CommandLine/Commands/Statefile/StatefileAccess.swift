@@ -70,7 +70,7 @@ struct TransportAccess: ParsableArguments {
     func source(at text: String) throws(CommandFailure) -> StatefileSource {
         do throws(StatefileAddressError) {
             var source = StatefileSource(try StatefileAddress(text))
-            take(into: &source)
+            apply(into: &source)
             return source
         } catch {
             // Do not print a secret that was passed by mistake.
@@ -80,7 +80,7 @@ struct TransportAccess: ParsableArguments {
     }
 
     /// Applies the options, which override the configuration.
-    func take(into source: inout StatefileSource) {
+    func apply(into source: inout StatefileSource) {
         source.chapFile = chapFile ?? source.chapFile
         source.initiatorName = initiatorName ?? source.initiatorName
     }
@@ -103,7 +103,7 @@ struct StatefileAccess: ParsableArguments {
     func place() throws(CommandFailure) -> StatefileSource {
         if let path { return try transport.source(at: path) }
         var source = try key.presentSettings().statefile.source
-        transport.take(into: &source)
+        transport.apply(into: &source)
         return source
     }
 }

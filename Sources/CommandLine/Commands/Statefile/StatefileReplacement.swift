@@ -39,7 +39,7 @@ struct StatefileReplacement: ParsableArguments {
         do throws(StatefileAddressError) { target.address = try StatefileAddress(place) } catch {
             throw CommandFailure(.usage, "the address of the new statefile \(error)")
         }
-        if let warning = target.address.path.flatMap(LocalDisk.warning) { output.note(warning) }
+        if let warning = target.address.path.flatMap(LocalDisk.warning) { output.printStep(warning) }
         let by = AdminPeer.own.author(for: off.isEmpty || dryRun ? asker.name : try asker.answerable())
         var connection = Connection()
         connection.runDirectory = settings.paths.runDirectory

@@ -15,7 +15,7 @@ struct EventStream {
     }
 
     /// What is new since the last call.
-    mutating func take() throws(CommandFailure) -> [EventReport] {
+    mutating func consume() throws(CommandFailure) -> [EventReport] {
         var report = try client.ask(server, EventsCommand(since: next))
         if report.next < next {
             remarks.append("\(server.rawValue) was restarted")
@@ -30,9 +30,9 @@ struct EventStream {
     /// Like `take`, for an optional server.
     ///
     /// An outage adds one remark instead of throwing.
-    mutating func takeIfThere() -> [EventReport] {
+    mutating func consumeIfThere() -> [EventReport] {
         do throws(CommandFailure) {
-            let events = try take()
+            let events = try consume()
             isThere = true
             return events
         } catch {
@@ -43,7 +43,7 @@ struct EventStream {
     }
 
     /// The remarks about the stream itself since the last call.
-    mutating func takeRemarks() -> [String] {
+    mutating func consumeRemarks() -> [String] {
         defer { remarks = [] }
         return remarks
     }

@@ -46,7 +46,7 @@ struct Events: ParsableCommand {
         let begin = try since.map { try SinceOption.seconds($0, now: WallClock.secondsSince1970) * 1000 }
         var daemon = EventStream(of: .daemon, connection)
         var manager = EventStream(of: .manager, connection)
-        var events = try daemon.take() + manager.takeIfThere()
+        var events = try daemon.consume() + manager.consumeIfThere()
         events.sort { $0.atNanoseconds < $1.atNanoseconds }
         var remarks: [String] = []
         if let begin {
@@ -57,13 +57,13 @@ struct Events: ParsableCommand {
         }
         try show(Array(wanted(events).suffix(last ?? (since == nil ? 50 : events.count))), remarks)
         if !follow {
-            output.note(output.ink.faint("-- for outages and changes of VMs, run 'holdfast history'"))
+            output.printStep(output.ink.faint("-- for outages and changes of VMs, run 'holdfast history'"))
         }
         while follow {
             usleep(500_000)
-            var next = try daemon.take() + manager.takeIfThere()
+            var next = try daemon.consume() + manager.consumeIfThere()
             next.sort { $0.atNanoseconds < $1.atNanoseconds }
-            try show(wanted(next), daemon.takeRemarks() + manager.takeRemarks())
+            try show(wanted(next), daemon.consumeRemarks() + manager.consumeRemarks())
         }
     }
 

@@ -52,9 +52,11 @@ struct History: ParsableCommand {
             report.add(pool.history.map { HistoryReport.Change($0, in: pool) })
         }
         if steps { report.steps = ledger.entries }
-        connection.noteBlindness(output)
+        connection.printBlindness(output)
         let conditions = (try? connection.ask(.manager, ConditionsCommand()))?.conditions ?? []
-        for condition in conditions where condition.code == .vmsUnknown { output.note(condition.message()) }
+        for condition in conditions where condition.code == .vmsUnknown {
+            output.printStep(condition.message())
+        }
         try output.show(report) { report.text($0, hosts: ledger.hosts) }
     }
 }

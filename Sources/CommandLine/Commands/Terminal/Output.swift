@@ -49,7 +49,7 @@ struct Output: ParsableArguments {
     }
 
     /// Prints a step on the way to the result; JSON leaves it out.
-    func note(_ line: String) {
+    func printStep(_ line: String) {
         if !json { print(line) }
         fflush(nil)
     }

@@ -26,7 +26,7 @@ struct MirrorList: ParsableCommand {
     func run() throws {
         let report = try connection.ask(.manager, VMListCommand())
         let mirrors = report.mirrors ?? []
-        connection.noteBlindness(output)
+        connection.printBlindness(output)
         try output.show(CommandAnswers.Mirrors(mirrors: mirrors)) { ink in
             var table = TextTable(["VM", "DISK", "DEVICE", "SIZE", "HOSTS", "STATE", "NOTE"])
             for mirror in mirrors {
@@ -75,7 +75,7 @@ struct MirrorGrow: RequestCommand {
         let growth = GrowMirrorRequest(path: chosen[0].path, bytes: size.mebibytes << 20)
         try request(growth)
         guard waiting.wait > 0 else { return }
-        try connection.follow(growth, for: .seconds(300), output, advice: "see 'holdfast mirror list'")
+        try connection.showProgress(growth, for: .seconds(300), output, advice: "see 'holdfast mirror list'")
     }
 }
 
@@ -135,7 +135,7 @@ struct MirrorChoose: RequestCommand {
             )
         }
         try confirmation.ask(losses.joined(separator: "\n"))
-        if confirmation.yes { losses.forEach { output.note($0) } }
+        if confirmation.yes { losses.forEach { output.printStep($0) } }
         try request(ChooseCopyRequest(choices))
     }
 
@@ -168,7 +168,7 @@ struct MirrorRemove: RequestCommand {
         let removal = RemoveMirrorRequest(path: device)
         try request(removal)
         guard waiting.wait > 0 else { return }
-        try connection.follow(
+        try connection.showProgress(
             removal,
             for: .seconds(300),
             output,

@@ -14,7 +14,7 @@ struct VMList: ParsableCommand {
 
     func run() throws {
         let report = try connection.ask(.manager, VMListCommand())
-        connection.noteBlindness(output)
+        connection.printBlindness(output)
         try output.show(report) { VMListText.of(report, $0) }
     }
 }

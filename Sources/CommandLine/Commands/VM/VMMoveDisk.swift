@@ -88,7 +88,7 @@ struct VMMoveDisk: RequestCommand {
         try request(move)
         guard waiting.wait > 0 else { return }
         let advice = "the move goes on until you pass --cancel, and 'holdfast vm list' shows it"
-        try connection.follow(move, for: .seconds(7 * 86_400), output, advice: advice) {
+        try connection.showProgress(move, for: .seconds(7 * 86_400), output, advice: advice) {
             noWait && $0.partCount > 0
         }
     }

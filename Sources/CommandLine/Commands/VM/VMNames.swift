@@ -40,7 +40,7 @@ extension RequestCommand {
         for name in accepted where waiting.wait > 0 && skipped.isEmpty {
             guard let advice else { break }
             do throws(CommandFailure) {
-                try connection.follow(
+                try connection.showProgress(
                     make(name),
                     for: .seconds(900),
                     output,

@@ -152,7 +152,7 @@ struct VMProtect: RequestCommand {
 
     func run() throws {
         let (before, spec) = (try choice.list(connection), try VMSpec(settings))
-        connection.noteBlindness(output)
+        connection.printBlindness(output)
         var outcome = ProtectionOutcome()
         var (new, seen) = ([VMReport](), Set<String?>())
         var found = (before.outside ?? []).filter(choice.includes)
@@ -201,7 +201,7 @@ struct VMProtect: RequestCommand {
         if spec.priority == .restart, !new.isEmpty,
             let fall = connection.forecast({ pool in for vm in new { pool.protect(vm) } })
         {
-            output.note("with these VMs, \(fall)")
+            output.printStep("with these VMs, \(fall)")
         }
         outcome.refusals += try ask(homesOf: new, spec: spec, isChosen: choice.host != nil)
         return new
@@ -347,7 +347,7 @@ struct VMRelease: RequestCommand {
         let left = Set(try connection.ask(.manager, VMListCommand()).vms.map(\.uuid))
         outcome.vms = vms.filter { !left.contains($0.uuid) }
         outcome.obstacles = outcome.vms.compactMap { vm in
-            vm.doubt.map { "check the disks of \(vm.name) before you start it: \($0)" }
+            vm.blockedReason.map { "check the disks of \(vm.name) before you start it: \($0)" }
         }
         if vms.isEmpty { outcome.notes = ["there is nothing to release"] }
         try outcome.conclude(output) {

@@ -53,7 +53,7 @@ struct VMSet: RequestCommand {
                 }
             })
         {
-            output.note("with these settings, \(fall)")
+            output.printStep("with these settings, \(fall)")
         }
         try request(forEach: names, { VMSettingsChange(name: $0, settings: texts) })
     }

@@ -21,7 +21,7 @@ struct VMShow: ParsableCommand {
     func run() throws {
         let list = try connection.requireVMs(vms.names)
         let rules = try connection.ask(.manager, RuleListCommand()).rules
-        connection.noteBlindness(output)
+        connection.printBlindness(output)
         for (index, vm) in vms.names.compactMap({ name in list.vms.first { $0.name == name } }).enumerated() {
             let why = try connection.ask(.manager, VMWhyCommand(vm: vm.name))
             let details = VMDetails(
@@ -33,7 +33,7 @@ struct VMShow: ParsableCommand {
                 conditions: ConditionReport.all(of: list.conditions).filter { $0.vm == vm.name },
                 warnings: list.warnings
             )
-            if index > 0 { output.note("") }
+            if index > 0 { output.printStep("") }
             try output.show(details, details.text)
         }
     }

@@ -43,7 +43,7 @@ struct VMStart: RequestCommand {
             if !acceptOldDisk.isEmpty { overrides?.oldDisks = acceptOldDisk }
         }
         if let fall = connection.forecast({ pool in for name in vms.names { pool.start(name, on: host) } }) {
-            output.note("once \(vms.names.count > 1 ? "they run" : "it runs"), \(fall)")
+            output.printStep("once \(vms.names.count > 1 ? "they run" : "it runs"), \(fall)")
         }
         try request(
             forEach: vms.names,

@@ -26,7 +26,7 @@ struct VMTestFailover: ParsableCommand {
         try connection.requireVMs(vms.names)
         var isProved = true
         for name in vms.names {
-            if vms.names.count > 1 { output.note(output.ink.strong("\(name):")) }
+            if vms.names.count > 1 { output.printStep(output.ink.strong("\(name):")) }
             if try !prove(name) { isProved = false }
         }
         if !isProved { throw ExitCode(ExitStatus.reduced.rawValue) }

@@ -28,7 +28,7 @@ enum ConfigurationRouter {
             var command = command
             command.request.by = peer.author(for: command.request.by)
             let text = "\(command.request.by) asks: \(command.request.text)"
-            requests.log.note(.operatorRequest, .notice, text)
+            requests.log.write(.operatorRequest, .notice, text)
             store.state.withLock { $0.inbox.append(command) }
             store.waker.wake()
             return Accepted(message: "the members are asked")

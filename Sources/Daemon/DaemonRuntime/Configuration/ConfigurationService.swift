@@ -57,7 +57,7 @@ final class ConfigurationService: Sendable {
     func knock() { if !hasKnock.exchange(true, ordering: .acquiringAndReleasing) { waker.wake() } }
 
     /// Applies a decision that this host has stored, and wakes the loop for each new view; for the bridge.
-    func follow(_ status: EngineStatus) {
+    func sync(_ status: EngineStatus) {
         let present = (status.newestEpoch, status.newestConfiguration, status.phase)
         let applied = state.withLock { state -> UInt32? in
             defer { state.seen = present }

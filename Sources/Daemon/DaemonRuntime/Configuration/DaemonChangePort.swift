@@ -89,7 +89,7 @@ final class DaemonChangePort: ChangePort {
     var wallSeconds: Int64 { WallClock.secondsSince1970 }
     func newID() -> UInt32 { UInt32.random(in: 1 ... .max) }
     func newKey() -> String { HexDigits.text(HexDigits.randomKey()) }
-    func log(_ text: String) { log.note(.configuration, .notice, text, ["REASON": "pool-configuration"]) }
+    func log(_ text: String) { log.write(.configuration, .notice, text, ["REASON": "pool-configuration"]) }
 
     // MARK: The statefile
 
@@ -155,7 +155,7 @@ final class DaemonChangePort: ChangePort {
             signedBy: trusted.contains
         )
         if directory.untrustedRows.count > known.count {
-            log.note(
+            log.write(
                 .configuration,
                 .error,
                 "the pool configuration in row \(row) of the statefile is ignored, because no host of the pool has"
@@ -173,7 +173,7 @@ final class DaemonChangePort: ChangePort {
         }
     }
 
-    func takeKnock() -> Bool { store.hasKnock.exchange(false, ordering: .acquiringAndReleasing) }
+    func consumeKnock() -> Bool { store.hasKnock.exchange(false, ordering: .acquiringAndReleasing) }
 
     // MARK: This host
 

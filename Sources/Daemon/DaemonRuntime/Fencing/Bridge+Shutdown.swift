@@ -16,8 +16,8 @@ extension Bridge {
         guard shared.settings.xapi == nil, shared.guests.mayRun, !parts.fence.phase.isDisarmed,
             !shared.endSigns.isShuttingDown, EndSigns.isSystemEnding
         else { return }
-        shared.endSigns.noteShutdown(now: BootClock().now())
-        log.note(
+        shared.endSigns.recordShutdown(now: BootClock().now())
+        log.write(
             .daemonStopping,
             .warning,
             "the system is shutting down while guests run: this host stops them and tells the pool, which"

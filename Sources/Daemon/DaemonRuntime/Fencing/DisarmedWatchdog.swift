@@ -45,13 +45,13 @@ final class DisarmedWatchdog {
         guard stored != nil || hadFeeder || isLeftCounting else { return }
         do throws(WatchdogError) {
             device = try open(stored)
-            log.note(
+            log.write(
                 .watchdogArmed,
                 .notice,
                 "the watchdog \(path) cannot be stopped (nowayout) and was already running: the daemon feeds it"
             )
         } catch {
-            log.note(.watchdogFailed, .error, "\(error)", ["REASON": "watchdog"])
+            log.write(.watchdogFailed, .error, "\(error)", ["REASON": "watchdog"])
         }
     }
 
@@ -99,7 +99,7 @@ final class DisarmedWatchdog {
                 arguments: ["--feed-watchdog"],
                 device: number
             )
-            log.note(
+            log.write(
                 .daemonStopping,
                 .warning,
                 "the watchdog \(path) cannot be stopped (nowayout): process \(process) feeds it until the"
@@ -107,7 +107,7 @@ final class DisarmedWatchdog {
                     + " host within ten minutes"
             )
         } catch {
-            log.note(
+            log.write(
                 .daemonStopping,
                 .critical,
                 "\(error): the watchdog \(path) cannot be stopped (nowayout), and nobody feeds it once this"

@@ -17,9 +17,9 @@ final class EndSigns: Sendable {
         SmallFile.firstLine(of: "/proc/1/comm") == "systemd-shutdow"
     }
 
-    func notePopulatedCgroup(now: MonotonicInstant) { state.withLock { $0.cgroupPopulatedAt = now } }
+    func recordPopulatedCgroup(now: MonotonicInstant) { state.withLock { $0.cgroupPopulatedAt = now } }
 
-    func noteShutdown(now: MonotonicInstant) { state.withLock { $0.shutdownAt = now } }
+    func recordShutdown(now: MonotonicInstant) { state.withLock { $0.shutdownAt = now } }
 
     /// Whether this host is stopping its guests for a forced shutdown ([LEAVE-3]).
     var isShuttingDown: Bool { state.withLock { $0.shutdownAt != nil } }

@@ -42,7 +42,7 @@ struct SleepBan {
     ///
     /// After an error, this host may sleep while it is armed. `phase` is nil until the engine publishes a
     /// status. A member that just restarted may not hold its watchdog yet.
-    mutating func follow(_ fence: FencePhase, phase: HostPhase?) throws(SystemError) {
+    mutating func sync(_ fence: FencePhase, phase: HostPhase?) throws(SystemError) {
         if !fence.isDisarmed {
             guard !stands else { return }
             stands = true

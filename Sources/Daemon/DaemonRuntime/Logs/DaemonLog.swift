@@ -34,7 +34,7 @@ struct DaemonLog: Sendable {
         )
     }
 
-    func note(
+    func write(
         _ kind: EventKind,
         _ level: EventLevel,
         _ sentence: String,
@@ -45,6 +45,6 @@ struct DaemonLog: Sendable {
 
     /// Logs a warning about weakened protection.
     func weakened(_ warning: Condition) {
-        note(.weakenedSafety, .warning, warning.journalText, ["REASON": warning.code.rawValue])
+        write(.weakenedSafety, .warning, warning.journalText, ["REASON": warning.code.rawValue])
     }
 }

@@ -131,10 +131,10 @@ final class FlightStore: Sendable {
             // The list is oldest first, so the last segment contains the fence.
             if let newest = ring.contents().last { _ = try folder.save(head, copies(of: [newest]), as: name) }
             let saved = try folder.save(head, copies(of: ring.contents()), as: name)
-            log.note(.flightRecording, .notice, "the flight recording is saved: \(saved.path)")
+            log.write(.flightRecording, .notice, "the flight recording is saved: \(saved.path)")
             folder.prune(.selfFence)
         } catch {
-            log.note(.flightRecording, .error, "the flight recording could not be saved: \(error)")
+            log.write(.flightRecording, .error, "the flight recording could not be saved: \(error)")
         }
     }
 

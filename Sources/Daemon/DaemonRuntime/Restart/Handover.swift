@@ -7,7 +7,7 @@ final class Handover<Value: ~Copyable>: Sendable {
     init(_ value: consuming sending Value) { self.value = Mutex(consume value) }
 
     /// The value; taken once, by its new owner.
-    func take() -> sending Value {
+    func consume() -> sending Value {
         let taken = value.withLock { value -> sending Value? in
             value.take()
         }

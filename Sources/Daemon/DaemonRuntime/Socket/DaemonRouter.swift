@@ -60,7 +60,7 @@ enum DaemonRouter {
                 )
             }
             let saved = try flight.store.save()
-            requests.log.note(
+            requests.log.write(
                 .flightRecording,
                 .info,
                 "\(peer.author(for: nil)) had the flight recording saved: \(saved.path)"
@@ -80,7 +80,7 @@ enum DaemonRouter {
                     "the daemon does not know the pool's hosts and members yet; ask again"
                 )
             }
-            if let beats = parts.storage.read()?.beats { report.take(beats) }
+            if let beats = parts.storage.read()?.beats { report.fill(beats) }
             report.failedNumber = shared.formerEnd?.number.rawValue
             if let end = shared.formerEnd,
                 end.didFenceItself || parts.watchdog.current.facts?.causedLastReset == true
@@ -97,7 +97,7 @@ enum DaemonRouter {
                     now: BootClock().now()
                 )
                 guests.routes = command.routes
-                guests.take(command.passage)
+                guests.setPassage(command.passage)
                 return guests.mayRun
             }
             if let beat = command.beat { shared.parts?.beat.publish(beat) }
@@ -258,7 +258,7 @@ enum DaemonRouter {
                 )
             }
             // A new run takes a new incarnation; the unit, or the lab, starts it at once.
-            requests.log.note(.operatorRequest, .notice, "this host joins again: its daemon restarts")
+            requests.log.write(.operatorRequest, .notice, "this host joins again: its daemon restarts")
             kill(getpid(), SIGTERM)
             return Accepted(message: "this host joins the pool again; 'holdfast status' shows when it has")
         }
@@ -291,7 +291,7 @@ enum DaemonRouter {
             clearReturns()
             if requests.shared.parts == nil, requests.shared.settings.pool != nil {
                 requests.shared.isUnconfirmedRecoveryCleared.store(true, ordering: .releasing)
-                requests.log.note(
+                requests.log.write(
                     .operatorRequest,
                     .notice,
                     "\(peer.author(for: command.by)) asks: clear the hold-out"

@@ -41,7 +41,7 @@ struct OperatorRequests: Sendable {
         let parts = try parts()
         let who = peer.author(for: by)
         guard let answer = parts.engineClient.ask(request) else {
-            log.note(.operatorRequest, .error, "\(who) asks: \(what): the engine gave no answer")
+            log.write(.operatorRequest, .error, "\(who) asks: \(what): the engine gave no answer")
             throw AdminFailure(
                 .timedOut,
                 "the engine gave no answer within \(EngineClient.timeout); check 'holdfast status' before"
@@ -49,7 +49,7 @@ struct OperatorRequests: Sendable {
             )
         }
         let level: EventLevel = answer == .accepted ? .notice : .info
-        log.note(.operatorRequest, level, "\(who) asks: \(what): \(answer)", ["REQUEST": what])
+        log.write(.operatorRequest, level, "\(who) asks: \(what): \(answer)", ["REQUEST": what])
         let status = parts.engine.status.read()
         switch answer {
         case .accepted: return Accepted(message: message)

@@ -352,7 +352,7 @@ struct Assembly {
 
     private func reportStatefile(_ found: HeaderFound) {
         let header = found.header
-        log.note(
+        log.write(
             .statefileError,
             .info,
             "statefile \(shared.settings.statefile.path) read: hosts"

@@ -42,7 +42,7 @@ extension Daemon {
         engine.selfFences = decision.selfFences
         if let holdOut = decision.holdOut {
             let reason = holdOut == .bootLoop ? "boot-loop" : "flapping"
-            log.note(
+            log.write(
                 .heldOut,
                 .error,
                 "this host stays out, with fencing disarmed (\(reason)): \(decision.recentRemovals) unclean"
@@ -76,7 +76,7 @@ extension Daemon {
                 isTimeMeasured: settings.fencing.isWatchdogTimeMeasured
             )
             let timeout = device.timeout(askedFor: settings.timing.derived.watchdog)
-            log.note(
+            log.write(
                 .watchdogArmed,
                 .notice,
                 "the watchdog \(settings.fencing.watchdog) is still armed from before the restart, W ="
@@ -84,7 +84,7 @@ extension Daemon {
             )
             return (kept.release(), timeout)
         } catch {
-            log.note(.watchdogFailed, .error, "\(error)", ["REASON": "watchdog"])
+            log.write(.watchdogFailed, .error, "\(error)", ["REASON": "watchdog"])
             return nil
         }
     }

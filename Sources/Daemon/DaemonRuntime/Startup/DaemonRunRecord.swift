@@ -55,13 +55,13 @@ struct DaemonRunRecord: Equatable, Sendable {
     }
 
     /// Whether this host is a member of the liveset now.
-    mutating func note(isMember: Bool) { state = isMember ? .member : .running }
+    mutating func record(isMember: Bool) { state = isMember ? .member : .running }
 
     /// This host was a member for a minute without a break.
-    mutating func noteStableMinute() { crashesInRow = 0 }
+    mutating func recordStableMinute() { crashesInRow = 0 }
 
     /// Records an orderly exit: a stop or a graceful restart.
-    mutating func noteEnd() { state = .ended }
+    mutating func recordEnd() { state = .ended }
 
     /// Whether the daemon crashed too often in a row to guard this host; a `limit` of 0 means no limit.
     func isCrashLoop(limit: Int) -> Bool { limit > 0 && crashesInRow >= limit }

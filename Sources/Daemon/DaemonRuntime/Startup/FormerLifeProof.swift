@@ -19,7 +19,7 @@ struct FormerLife {
         do throws(OwnFileError) {
             found = try IncarnationFile(directory: directory).readBound()
         } catch {
-            log.note(.configuration, .error, "\(error)", ["REASON": "state-directory"])
+            log.write(.configuration, .error, "\(error)", ["REASON": "state-directory"])
             isReadable = false
         }
         self.found = found

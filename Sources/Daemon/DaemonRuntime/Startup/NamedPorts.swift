@@ -29,7 +29,7 @@ struct NamedPorts {
             guard !missing.isEmpty else { return true }
             let error = ConfigError(file: settings.file, mistakes: missing)
             if !isReported {
-                log.note(
+                log.write(
                     .configuration,
                     .error,
                     "the daemon waits for a port, \(NamedPorts.timeout) at most, and does not start without it:"
@@ -44,7 +44,7 @@ struct NamedPorts {
                 isReported = true
             }
             if let signal = signals.next() {
-                log.note(.daemonStopping, .notice, "the daemon stops (\(signal)): it had not started yet")
+                log.write(.daemonStopping, .notice, "the daemon stops (\(signal)): it had not started yet")
                 return false
             }
             let now = BootClock().now()

@@ -33,7 +33,7 @@ struct ReturnRecord: Equatable, Sendable {
     init() {}
 
     /// A life fenced itself; also turns a mere unclean end of the same life into a self-fence.
-    mutating func noteSelfFence(_ number: IncarnationNumber, at wallSeconds: Int64) {
+    mutating func recordSelfFence(_ number: IncarnationNumber, at wallSeconds: Int64) {
         if let index = ends.lastIndex(where: { $0.number == number }) {
             guard !ends[index].didFenceItself else { return }
             ends[index].didFenceItself = true
@@ -44,7 +44,7 @@ struct ReturnRecord: Equatable, Sendable {
     }
 
     /// A start found that a former life ended without a tombstone.
-    mutating func noteUncleanEnd(_ number: IncarnationNumber, at wallSeconds: Int64) {
+    mutating func recordUncleanEnd(_ number: IncarnationNumber, at wallSeconds: Int64) {
         guard !ends.contains(where: { $0.number == number }) else { return }
         append(UncleanEnd(number: number, wallSeconds: wallSeconds, didFenceItself: false))
     }
@@ -56,7 +56,7 @@ struct ReturnRecord: Equatable, Sendable {
     }
 
     /// This host was a member for an hour without a break.
-    mutating func noteStableHour() { selfFencesInRow = 0 }
+    mutating func recordStableHour() { selfFencesInRow = 0 }
 
     /// Drops ends dated in the future, which were recorded with a wrong clock over an hour ago.
     mutating func forgetEnds(after now: Int64) { ends.removeAll { $0.wallSeconds > now } }

@@ -25,13 +25,13 @@ final class ReturnStore: Sendable {
         do throws(OwnFileError) {
             guard let pairs = try file.read() else { return ReturnRecord() }
             if let record = ReturnRecord(pairs: pairs) { return record }
-            log.note(
+            log.write(
                 .configuration,
                 .warning,
                 "\(file.path) is invalid: this host counts its removals and self-fences from zero"
             )
         } catch {
-            log.note(
+            log.write(
                 .configuration,
                 .warning,
                 "\(error); this host counts its removals and self-fences from zero"
@@ -72,19 +72,19 @@ final class ReturnStore: Sendable {
     var current: ReturnRecord { record.withLock { $0 } }
 
     /// This life fences itself.
-    func noteSelfFence(_ number: IncarnationNumber) {
-        change { $0.noteSelfFence(number, at: WallClock.secondsSince1970) }
+    func recordSelfFence(_ number: IncarnationNumber) {
+        change { $0.recordSelfFence(number, at: WallClock.secondsSince1970) }
     }
 
     /// A former life ended without a tombstone.
-    func noteUncleanEnd(_ number: IncarnationNumber) {
-        change { $0.noteUncleanEnd(number, at: WallClock.secondsSince1970) }
+    func recordUncleanEnd(_ number: IncarnationNumber) {
+        change { $0.recordUncleanEnd(number, at: WallClock.secondsSince1970) }
     }
 
     /// This host was a member for an hour.
-    func noteStableHour() {
+    func recordStableHour() {
         change {
-            $0.noteStableHour()
+            $0.recordStableHour()
             $0.forgetEnds(after: WallClock.secondsSince1970)
         }
     }
@@ -100,7 +100,7 @@ final class ReturnStore: Sendable {
             do throws(OwnFileError) {
                 try file.write(record.pairs)
             } catch {
-                log.note(
+                log.write(
                     .configuration,
                     .error,
                     "\(error); the counters of removals and self-fences may restart from zero"

@@ -28,13 +28,13 @@ final class RunStore: Sendable {
     var isCrashLoop: Bool { record.withLock { $0.isCrashLoop(limit: limit) } }
 
     /// Records whether this host is a member, because only a member's crashes count.
-    func note(isMember: Bool) { change { $0.note(isMember: isMember) } }
+    func record(isMember: Bool) { change { $0.record(isMember: isMember) } }
 
     /// This host was a member for a minute.
-    func noteStableMinute() { change { $0.noteStableMinute() } }
+    func recordStableMinute() { change { $0.recordStableMinute() } }
 
     /// Records an orderly exit.
-    func noteEnd() { change { $0.noteEnd() } }
+    func recordEnd() { change { $0.recordEnd() } }
 
     private func change(_ body: (inout DaemonRunRecord) -> Void) {
         let changed = record.withLock { record -> DaemonRunRecord? in
@@ -49,7 +49,7 @@ final class RunStore: Sendable {
         do throws(OwnFileError) {
             try file.write(record.pairs)
         } catch {
-            log.note(.configuration, .warning, "\(error); crashes of the daemon are not counted")
+            log.write(.configuration, .warning, "\(error); crashes of the daemon are not counted")
         }
     }
 
@@ -58,7 +58,7 @@ final class RunStore: Sendable {
             limit > 0
             ? "; with \(limit) crashes of a member in a row, and no minute of membership between, this host fences"
                 + " itself" : ""
-        log.note(
+        log.write(
             .daemonCrashed,
             crashes > 1 ? .error : .warning,
             "the previous daemon exited unexpectedly (crashes of a member in a row:"

@@ -82,7 +82,7 @@ struct FormatMonitor: Sendable {
     }
 
     private func restart(_ clock: BootClock) {
-        log.note(
+        log.write(
             .statefileMove,
             .notice,
             "the pool's statefile was formatted again: the daemon restarts to follow it"

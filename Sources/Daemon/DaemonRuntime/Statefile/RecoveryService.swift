@@ -95,8 +95,8 @@ final class RecoveryService: Sendable {
         var answer = RecoveryAnswer(of: pool, statefile: shared.settings.statefile.path)
         answer.isWorking = status?.isMember == true && status?.isStorageLive == true
         answer.isIsolated = status?.isolatedSince != nil
-        switch RecoveryDatagram.decode(mailbox.take(), in: pool) {
-        case (.some, .order(let order))? where order.count > pool.recoveryCount: take(order)
+        switch RecoveryDatagram.decode(mailbox.consume(), in: pool) {
+        case (.some, .order(let order))? where order.count > pool.recoveryCount: accept(order)
         case (let sender, .answer(let notice))?: respond(to: notice, from: sender, pool)
         default: break
         }
@@ -111,7 +111,7 @@ final class RecoveryService: Sendable {
         }
         var next = memory
         next.recordBytes = shared.parts?.header.geometry.poolCopyBytes ?? next.recordBytes
-        if let status { next.note(status, rows: pool.rowsUsed) }
+        if let status { next.record(status, rows: pool.rowsUsed) }
         let (order, probe) = state.withLock { state in
             let hangs = state.hangsSince.map { BootClock().now() - $0 > ToolTimeouts.span } == true
             return (state.order, state.probe ?? (hangs ? RecoveryService.hang : nil))
@@ -128,7 +128,7 @@ final class RecoveryService: Sendable {
             answer.done = act(on: pending, status)
             answer.hasAbandoned = true
             // Report the wait only if a command caused it, not if this host merely follows its peers.
-            shared.note(awaitedStatefile: pending.attempt == 0 ? nil : pending.address)
+            shared.set(awaitedStatefile: pending.attempt == 0 ? nil : pending.address)
         }
         if let order, order.step == .survey {
             answer.attempt = order.attempt
@@ -157,7 +157,7 @@ final class RecoveryService: Sendable {
         if heard != nil, !state.withLock({ exchange(&$0.hasLoggedUnconfirmed, with: true) }) {
             let text =
                 StatefileSearch.unconfirmed(order) + " This pool goes on; find that host, and switch it off"
-            log.note(.weakenedSafety, .error, text, ["REASON": "recovery"])
+            log.write(.weakenedSafety, .error, text, ["REASON": "recovery"])
         }
         return nil
     }
@@ -173,7 +173,7 @@ final class RecoveryService: Sendable {
             ? "it is outside the pool, and still runs VMs; stop them" : nil
     }
 
-    private func take(_ order: RecoveryOrder) {
+    private func accept(_ order: RecoveryOrder) {
         let isNew = state.withLock { state in
             guard let known = state.order, known.attempt == order.attempt else {
                 state.order = order
@@ -223,7 +223,7 @@ final class RecoveryService: Sendable {
         {
             if !state.withLock({ exchange(&$0.hasFailedToStore, with: true) }) {
                 let text = "\(error): this host may not notice a restored statefile; repair that file system"
-                log.note(.weakenedSafety, .warning, text)
+                log.write(.weakenedSafety, .warning, text)
             }
             return "\(error); repair that file system"
         }
@@ -233,7 +233,7 @@ final class RecoveryService: Sendable {
         returns.clear()
         let text =
             "the pool gets a new statefile at \(order.address): this host never uses its former statefile again"
-        log.note(.statefileMove, .warning, text)
+        log.write(.statefileMove, .warning, text)
         return nil
     }
 
@@ -278,7 +278,7 @@ final class RecoveryService: Sendable {
         let answers = pool.hosts.compactMap { host in call.answers[host.row].map { (host: host, answer: $0) }
         }
         let working = answers.filter(\.answer.isWorking)
-        shared.note(workingHosts: working.map(\.host.name))
+        shared.set(workingHosts: working.map(\.host.name))
         state.withLock { $0.peers.areWorking = !working.isEmpty }
         // A host that does not work may itself look at a former address.
         if !(working + answers).contains(where: { respond(to: $0.answer, from: $0.host, pool) }) {

@@ -46,14 +46,14 @@ struct StatefileSearch {
             statefile = try settings.followingMoves().statefile
         } catch {
             statefile = settings.statefile
-            log.note(.statefileMove, .error, "\(error); the statefile is looked for at \(statefile.path)")
+            log.write(.statefileMove, .error, "\(error); the statefile is looked for at \(statefile.path)")
         }
     }
 
     /// Makes one attempt; call it again until the statefile is found.
     mutating func look(_ authenticator: inout HMACAuthenticator) throws(StatefileError) -> Finding {
         waitForNotices()
-        if let pool = settings.pool, let order = memory.pending(for: pool) { return follow(order) }
+        if let pool = settings.pool, let order = memory.pending(for: pool) { return awaitRecovery(order) }
         if let pool = settings.pool, let order = memory.unconfirmed(for: pool) {
             let remedy =
                 " So this host stays out until it hears a host that it knows. If none will come, stop holdfastd and"
@@ -116,7 +116,7 @@ struct StatefileSearch {
     }
 
     private mutating func refuse(_ text: String, reason: String) -> Finding {
-        if text != reported { log.note(.waitingToJoin, .error, text, ["REASON": reason]) }
+        if text != reported { log.write(.waitingToJoin, .error, text, ["REASON": reason]) }
         reported = text
         return .stopped(text)
     }
@@ -149,9 +149,9 @@ struct StatefileSearch {
     }
 
     /// Waits until the new statefile of a recovery has its configuration, which is the point of no return.
-    private mutating func follow(_ order: RecoveryOrder) -> Finding {
+    private mutating func awaitRecovery(_ order: RecoveryOrder) -> Finding {
         var next = statefile
-        if let address = try? StatefileAddress(order.address) { next.follow(to: address) }
+        if let address = try? StatefileAddress(order.address) { next.move(to: address) }
         // If the address is not recorded, the next run would look at the former statefile.
         if let found = try? PoolCatchUp.newer(than: settings, at: next.source),
             RecoveryRule.completes(order, found),
@@ -192,7 +192,7 @@ struct StatefileSearch {
             try record.write(in: paths.stateDirectory)
             return true
         } catch {
-            log.note(
+            log.write(
                 .statefileMove,
                 .error,
                 "\(error): until it can be written, a restart of this daemon looks for the pool at"

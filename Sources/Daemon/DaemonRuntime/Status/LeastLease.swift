@@ -10,7 +10,7 @@ struct LeastLease {
     private var nextReport = MonotonicInstant.distantPast
 
     /// The minimum of the last 10 to 20 seconds, this moment included; nil without a lease.
-    mutating func note(_ status: EngineStatus?, now: MonotonicInstant) -> TimeSpan? {
+    mutating func record(_ status: EngineStatus?, now: MonotonicInstant) -> TimeSpan? {
         guard let status, status.phase == .member, status.leaseUntil > now else {
             self = LeastLease()
             return nil

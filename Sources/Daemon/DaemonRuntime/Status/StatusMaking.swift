@@ -47,11 +47,11 @@ extension StatusReport {
             )
             return
         }
-        take(engine, facts)
+        fill(engine, facts)
     }
 
-    private mutating func take(_ engine: EngineStatus, _ facts: DaemonFacts) {
-        take(engine, hosts: facts.hosts, now: facts.now)
+    private mutating func fill(_ engine: EngineStatus, _ facts: DaemonFacts) {
+        fill(engine, hosts: facts.hosts, now: facts.now)
         gate?.obstacle = facts.gateObstacle
         if facts.device.map(facts.settings.statefile.pathMayRepeatWrites) == true {
             addRemovalWaits(engine.timing)

@@ -7,7 +7,7 @@ import PoolModel
 extension Bridge {
     /// Wakes the manager for news; if that fails, the manager learns the news at its next poll.
     mutating func wakeManager(_ status: EngineStatus?) {
-        guard let status, let rows = parts.areaNews?.take() else { return }
+        guard let status, let rows = parts.areaNews?.consume() else { return }
         let present = (status.view.epoch, status.liveset, status.isActingMaster)
         let isNews = shownToManager.map { $0 != present } ?? false
         shownToManager = present

@@ -16,32 +16,36 @@ extension Bridge {
             guard from.isDisarmed else { return }
             let device =
                 facts.map { "\($0.path) (\($0.identity)), W = \($0.timeoutSeconds) s read back" } ?? path
-            log.note(
+            log.write(
                 .watchdogArmed,
                 .notice,
                 "fencing is armed: watchdog \(device); it resets this host unless it is fed"
             )
             if let facts { warn(about: facts) }
             if let facts, facts.causedLastReset {
-                log.note(.watchdogArmed, .warning, "the watchdog \(facts.path) caused this host's last reset")
+                log.write(
+                    .watchdogArmed,
+                    .warning,
+                    "the watchdog \(facts.path) caused this host's last reset"
+                )
             }
         case .disarmed:
-            log.note(.watchdogDisarmed, .notice, "fencing is disarmed: watchdog \(path) is closed")
+            log.write(.watchdogDisarmed, .notice, "fencing is disarmed: watchdog \(path) is closed")
         case .fencing where parts.engine.status.read().map { $0.peers[$0.own].mayWithdraw } == true:
             break
         case .fencing:
             if from == .isolated, parts.gate?.sealedAt == .distantPast {
-                log.note(.gate, .error, "this host cannot wait behind its gate: \(gateFlawWords) [GATE-2]")
+                log.write(.gate, .error, "this host cannot wait behind its gate: \(gateFlawWords) [GATE-2]")
             }
-            log.note(
+            log.write(
                 .selfFence,
                 .critical,
                 "the watchdog is not fed any more: this host is about to be reset"
             )
         case .fired:
-            log.note(.selfFence, .critical, "this host resets itself now")
+            log.write(.selfFence, .critical, "this host resets itself now")
         case .unstoppable:
-            log.note(
+            log.write(
                 .watchdogDisarmed,
                 .warning,
                 "fencing is disarmed, but the watchdog \(path) cannot be stopped (nowayout): it is fed without a"

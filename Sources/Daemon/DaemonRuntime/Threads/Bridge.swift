@@ -96,7 +96,7 @@ struct Bridge {
 
     mutating func turn(now: MonotonicInstant) -> Next {
         parts.engineClient.deliver()
-        followConfiguration()
+        applyConfiguration()
         reportAnnouncements()
         watchWatchdog()
         watchStatefile()
@@ -110,7 +110,7 @@ struct Bridge {
             watchStability(status, now: now)
             reportFormerEnd(status)
             if let sentence = rejections.news(RejectionReport.all(shared.facts(now: now)), now: now) {
-                log.note(.rejections, .warning, sentence)
+                log.write(.rejections, .warning, sentence)
             }
             reportService(status, now: now)
         }
@@ -125,9 +125,9 @@ struct Bridge {
     }
 
     /// Applies a new pool configuration, and begins or cancels the restart that it needs.
-    private mutating func followConfiguration() {
+    private mutating func applyConfiguration() {
         guard let store = parts.configuration, let status = parts.engine.status.read() else { return }
-        store.follow(status)
+        store.sync(status)
         context.hosts = shared.parts?.header.hostNames ?? context.hosts
         if status.isMember, !status.isCalm { store.postponeRestart() }
         if store.wantsRestart, gracefulRestart == nil, !stop.isWanted {
@@ -156,7 +156,7 @@ struct Bridge {
             return false
         }
         if let obstacle = gracefulRestart?.obstacle, obstacle != before {
-            log.note(
+            log.write(
                 .daemonStopping,
                 .error,
                 "the daemon delays its restart until it is safe: \(obstacle)",
@@ -173,7 +173,7 @@ struct Bridge {
         answerForcedShutdown()
         guard !stop.isWanted else { return }
         stop.isWanted = true
-        log.note(.daemonStopping, .notice, "the daemon was asked to stop (\(signal))")
+        log.write(.daemonStopping, .notice, "the daemon was asked to stop (\(signal))")
     }
 
     // MARK: announcements
@@ -189,7 +189,7 @@ struct Bridge {
                 // Log first, because writing the host's own files may hang.
                 log.record(EventRecord(announcement, in: context))
                 act(on: announcement, status)
-                shared.noteFenceRecorded()
+                shared.recordFenceRecorded()
             } else {
                 act(on: announcement, status)
                 log.record(EventRecord(announcement, in: context))
@@ -197,7 +197,7 @@ struct Bridge {
         }
         let lost = parts.engine.announcements.refusedCount
         guard lost > lostAnnouncements else { return }
-        log.note(
+        log.write(
             .weakenedSafety,
             .warning,
             "\(lost - lostAnnouncements) announcements were lost: the log could not keep up"
@@ -210,7 +210,7 @@ struct Bridge {
         case .selfFence:
             // Record the self-fence at once: the host may be reset within a second.
             guard !shared.endSigns.isShuttingDown else { break }
-            if let number = status?.incarnation.number { returns.noteSelfFence(number) }
+            if let number = status?.incarnation.number { returns.recordSelfFence(number) }
         case .phaseChanged(_, let phase):
             memberSince = phase == .member ? BootClock().now() : nil
         case .viewAdopted(let view):
@@ -242,7 +242,7 @@ struct Bridge {
                 if case .busy(let path) = error { WatchdogHolder.all(of: path) } else { [WatchdogHolder]() }
             let names =
                 holders.isEmpty ? "" : "; held by " + holders.map(\.description).joined(separator: ", ")
-            log.note(.watchdogFailed, .error, error.description + names, ["REASON": "watchdog"])
+            log.write(.watchdogFailed, .error, error.description + names, ["REASON": "watchdog"])
         }
         watchdogError = report.error?.description
         let phase = parts.fence.phase
@@ -276,7 +276,7 @@ struct Bridge {
 
     private mutating func watchSleep(_ status: EngineStatus?) {
         do throws(SystemError) {
-            try sleepBan?.follow(parts.fence.phase, phase: status?.phase)
+            try sleepBan?.sync(parts.fence.phase, phase: status?.phase)
         } catch {
             let warning = SafetyWarnings.maySleep(error)
             if shared.warn(warning) { log.weakened(warning) }
@@ -288,7 +288,7 @@ struct Bridge {
     private mutating func watchStatefile() {
         let error = parts.statefile.current.error?.description
         guard error != statefileError else { return }
-        if let error { log.note(.statefileError, .error, error, ["REASON": "statefile"]) }
+        if let error { log.write(.statefileError, .error, error, ["REASON": "statefile"]) }
         statefileError = error
     }
 
@@ -298,7 +298,7 @@ struct Bridge {
         if let path = shared.settings.fencing.guestCgroup {
             let populated = try? GuestCgroup(path: path).isPopulated()
             shared.withGuests { $0.isCgroupPopulated = populated }
-            if populated == true { shared.endSigns.notePopulatedCgroup(now: BootClock().now()) }
+            if populated == true { shared.endSigns.recordPopulatedCgroup(now: BootClock().now()) }
         }
         _ = shared.showGuests(to: parts.engineClient)
     }
@@ -306,13 +306,13 @@ struct Bridge {
     private mutating func watchStability(_ status: EngineStatus?, now: MonotonicInstant) {
         if let memberSince, !hasStableHour, now - memberSince >= .seconds(3600) {
             hasStableHour = true
-            returns.noteStableHour()
+            returns.recordStableHour()
         }
         if let memberSince, !hasStableMinute, now - memberSince >= .seconds(60) {
             hasStableMinute = true
-            runs.noteStableMinute()
+            runs.recordStableMinute()
         }
-        if let phase = status?.phase { runs.note(isMember: phase == .member || phase == .leaving) }
+        if let phase = status?.phase { runs.record(isMember: phase == .member || phase == .leaving) }
         // Wait for a good round, so that the reason reaches the slot. The watchdog is not fed until then.
         if let status, status.phase == .member, status.isStorageLive, !hasStableMinute,
             parts.fence.fenceReason == nil, runs.isCrashLoop
@@ -323,7 +323,7 @@ struct Bridge {
             return
         }
         isHeldOut = false
-        log.note(.heldOut, .notice, "the hold-out is over: this host joins as soon as it can")
+        log.write(.heldOut, .notice, "the hold-out is over: this host joins as soon as it can")
     }
 
     /// Logs the previous life's end, once its last words have been read from the slot.
@@ -340,7 +340,7 @@ struct Bridge {
             status,
             hosts: hostNames,
             stop: stop.lastReported,
-            leastLease: leastLease.note(status, now: now)
+            leastLease: leastLease.record(status, now: now)
         )
         if let obstacle = gracefulRestart?.obstacle { text += "; the restart waits: \(obstacle)" }
         guard text != statusText else { return }
@@ -370,7 +370,7 @@ struct Bridge {
         guard step != stop.lastReported else { return false }
         stop.lastReported = step
         if step == .refuse {
-            log.note(
+            log.write(
                 .daemonStopping,
                 .error,
                 shared.settings.xapi != nil

@@ -108,7 +108,7 @@ final class DaemonSharedState: Sendable {
     var isFenceRecorded: Bool { hasRecordedFence.load(ordering: .acquiring) }
 
     /// Notes that the bridge has recorded the reason for the self-fence.
-    func noteFenceRecorded() { hasRecordedFence.store(true, ordering: .releasing) }
+    func recordFenceRecorded() { hasRecordedFence.store(true, ordering: .releasing) }
 
     /// The running parts, nil before the header was read.
     var parts: RunningParts? { state.withLock { $0.parts } }
@@ -153,20 +153,20 @@ final class DaemonSharedState: Sendable {
     }
 
     /// The peers that have said that they are armed and have the statefile.
-    func note(workingHosts: [String]) { state.withLock { $0.workingHosts = workingHosts } }
+    func set(workingHosts: [String]) { state.withLock { $0.workingHosts = workingHosts } }
 
-    func note(awaitedStatefile: String?) { state.withLock { $0.awaitedStatefile = awaitedStatefile } }
+    func set(awaitedStatefile: String?) { state.withLock { $0.awaitedStatefile = awaitedStatefile } }
 
     /// What keeps the header from being read; nil when nothing does.
-    func note(statefileError: String?) { state.withLock { $0.statefileError = statefileError } }
+    func set(statefileError: String?) { state.withLock { $0.statefileError = statefileError } }
 
     /// The carrier of each physical port of a network.
-    func note(carriers: [String: Bool], of network: Int) {
+    func set(carriers: [String: Bool], of network: Int) {
         state.withLock { $0.carriers[network] = carriers }
     }
 
     /// Whether a network's ping target answers; nil before its first answer.
-    func note(pingTargetAnswers: Bool?, of network: Int) {
+    func set(pingTargetAnswers: Bool?, of network: Int) {
         state.withLock { $0.pingTargetAnswers[network] = pingTargetAnswers }
     }
 
@@ -199,8 +199,8 @@ final class DaemonSharedState: Sendable {
 
     var guests: GuestLedger { state.withLock { $0.guests } }
 
-    func note(gateHolds: Bool?) { state.withLock { $0.gateHolds = gateHolds } }
-    func note(_ monitor: GateMonitor) {
+    func set(gateHolds: Bool?) { state.withLock { $0.gateHolds = gateHolds } }
+    func set(_ monitor: GateMonitor) {
         state.withLock { ($0.gateObstacle, $0.gateFlaw) = (monitor.obstacle, monitor.flaw) }
     }
 
@@ -251,13 +251,13 @@ final class DaemonSharedState: Sendable {
             return network
         }
         guard let parts = copy.parts else { return facts }
-        facts.take(parts)
+        facts.install(parts)
         return facts
     }
 }
 
 extension DaemonFacts {
-    fileprivate mutating func take(_ parts: RunningParts) {
+    fileprivate mutating func install(_ parts: RunningParts) {
         header = parts.header
         engine = parts.engine.status.read()
         loop = parts.engine.statistics.read()

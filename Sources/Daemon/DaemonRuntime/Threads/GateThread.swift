@@ -49,13 +49,13 @@ struct GateThread {
         let passage = host.obstacle.map(GatePassage.bypasses) ?? shared.guests.settledPassage
         let next = monitor.turn(gate, passage: passage, passesHeartbeats: isProved, now: BootClock().now()) {
             [shared, parts] holds in
-            shared.note(gateHolds: holds)
+            shared.set(gateHolds: holds)
             _ = shared.showGuests(to: parts.engineClient)
         } mayBeGated: { [shared, parts] in
             !shared.showGuests(to: parts.engineClient) || !parts.engineClient.refreshStatus()
                 || parts.engine.status.read()?.mayBeGated != false
         }
-        shared.note(monitor)
+        shared.set(monitor)
         report()
         wakeGuests(since: max(gate.unsealedAt, status?.returnedAt ?? .distantPast))
         return shared.settings.fencing.usesGate || gate.isInPlace ? next : .distantFuture
@@ -89,7 +89,7 @@ struct GateThread {
         let text =
             monitor.obstacle.map { "this host does not use the gate: \($0)" }
             ?? "this host uses the gate: if it is cut off, it waits instead of resetting [GATE-1]"
-        if exchange(&logged, with: text) != text { log.note(.gate, .info, text) }
+        if exchange(&logged, with: text) != text { log.write(.gate, .info, text) }
     }
 }
 
@@ -114,7 +114,7 @@ extension DaemonRouter {
             for peer in requests.shared.settings.heartbeat.networks.flatMap(\.peers.values) {
                 try? SocketAddress(peer)?.forgetNextHop()
             }
-            requests.log.note(.gate, .notice, "the gate is closed for a moment, for a test")
+            requests.log.write(.gate, .notice, "the gate is closed for a moment, for a test")
             return GateClosed(
                 fromNanoseconds: BootClock().now().nanoseconds,
                 untilNanoseconds: end.nanoseconds,

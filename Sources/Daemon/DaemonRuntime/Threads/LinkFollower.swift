@@ -41,7 +41,7 @@ final class LinkFollower {
     {
         let poller = Handover(try Poller(waker: try Waker()))
         _ = try PlatformThread.start(name: "hf-links") {
-            var poller = poller.take()
+            var poller = poller.consume()
             let follower = LinkFollower(shared: shared, links: links, log: log)
             while true {
                 if let descriptor = follower.findPorts() { try? poller.watch(descriptor) }
@@ -111,7 +111,7 @@ final class LinkFollower {
                     warnings.append(SafetyWarnings.portUnused(port, network))
                 }
             }
-            shared.note(carriers: carriers, of: index)
+            shared.set(carriers: carriers, of: index)
             if let target = network.pingTarget, answers[index] == nil, BootClock().now() > pingTargetsDue {
                 warnings.append(SafetyWarnings.pingTargetUnheard(target, network))
             }

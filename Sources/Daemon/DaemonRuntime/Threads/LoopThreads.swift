@@ -60,13 +60,13 @@ struct LoopThreads {
                 link: link,
                 clock: BootClock(),
                 watchdog: port,
-                trigger: trigger.take(),
+                trigger: trigger.consume(),
                 gate: gate,
                 timing: timing,
                 usualTimeout: usualTimeout,
                 isUnstoppable: isDisarmed
             )
-            var poller = poller.take()
+            var poller = poller.consume()
             while true {
                 let next = loop.turn()
                 poller.wait(until: next)
@@ -90,8 +90,8 @@ struct LoopThreads {
         let poller = Handover(try Poller(waker: waker))
         let parts = Handover(parts)
         let thread = try PlatformThread.start(name: "hf-engine", priority: LoopPriority.engine) {
-            var poller = poller.take()
-            var loop = parts.take().makeLoop()
+            var poller = poller.consume()
+            var loop = parts.consume().makeLoop()
             // A socket that cannot be watched is still read at each tick. The network's counters show the
             // failure.
             let transport = loop.withTransport { $0.descriptor }
@@ -122,8 +122,8 @@ struct LoopThreads {
                 codec: codec,
                 ioDeadline: ioDeadline,
                 clock: BootClock(),
-                port: port.take(),
-                authenticator: authenticator.take()
+                port: port.consume(),
+                authenticator: authenticator.consume()
             )
             var brake = RoundBrake(ioDeadline: ioDeadline)
             while !exchange.isStopped {

@@ -42,7 +42,7 @@ enum ServiceThreads {
             try file.write(record)
         } catch {
             succeeded = false
-            log.note(.configuration, .error, "\(error)", ["REASON": "state-directory"])
+            log.write(.configuration, .error, "\(error)", ["REASON": "state-directory"])
             // The engine retries at once, so pause to avoid a busy loop on a full disk.
             BootClock().sleep(until: BootClock().now() + .seconds(1))
         }
@@ -76,7 +76,7 @@ enum ServiceThreads {
                 let start = BootClock().now()
                 let bound = parts.fence.fenceLimit * 0.8
                 let proven = stop(cgroup, shared, deadline: start + bound, log)
-                if proven { parts.fence.noteGuestsStopped() }
+                if proven { parts.fence.recordGuestsStopped() }
                 waitForRecord(shared, isProven: proven, start: start, bound: bound)
                 while !parts.engine.post(.guestsStopped(proven: proven), by: .guestStopper) {
                     BootClock().sleep(until: BootClock().now() + .milliseconds(1))
@@ -127,7 +127,7 @@ enum ServiceThreads {
                 ? "no guest runs on this host"
                 : "guests may run on this host and no fencing.guest-cgroup is configured: the reset stops"
                     + " them"
-            log.note(.guestsStopped, hasNone ? .notice : .critical, sentence)
+            log.write(.guestsStopped, hasNone ? .notice : .critical, sentence)
             return hasNone
         }
         let wasPopulated = (try? cgroup.isPopulated()) == true || shared.endSigns.hadGuestsInCgroup
@@ -146,7 +146,7 @@ enum ServiceThreads {
             } else {
                 ""
             }
-        log.note(
+        log.write(
             .guestsStopped,
             .critical,
             "\(proof)\(extra)",
@@ -189,7 +189,7 @@ enum ServiceThreads {
                     let last = probe.lastAnswer(of: place)
                     // A target that never answered is not counted; `LinkFollower` warns about it.
                     let answers = last == .distantPast ? nil : now - last < timing.pingTimeout
-                    shared.note(pingTargetAnswers: answers, of: entry.network)
+                    shared.set(pingTargetAnswers: answers, of: entry.network)
                 }
                 if let allAnswer = unreported,
                     link.post(.pingTargetsObserved(allAnswer: allAnswer), by: .pingTarget)

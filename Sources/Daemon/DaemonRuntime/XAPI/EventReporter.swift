@@ -62,7 +62,7 @@ struct EventReporter: ~Copyable {
             toolstacks.warnings(uuids: service.xapi.hosts)
             + (isMonitorStalled ? [Condition(.xapiMonitorStalled)] : [])
         for new in service.shared.replacePassing(warnings, of: .peerToolstacks) {
-            service.log.note(.toolstack, .error, new.journalText)
+            service.log.write(.toolstack, .error, new.journalText)
         }
         do {
             for (event, instant) in rule.step(status) {
@@ -173,7 +173,7 @@ struct EventReporter: ~Copyable {
         }
     }
 
-    private func complain(_ sentence: String) { service.log.note(.toolstack, .warning, sentence) }
+    private func complain(_ sentence: String) { service.log.write(.toolstack, .warning, sentence) }
 }
 
 extension EventMemory {

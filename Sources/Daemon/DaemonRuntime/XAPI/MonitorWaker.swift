@@ -19,7 +19,7 @@ struct MonitorWaker: ~Copyable {
 
     var isCalling: Bool { call != nil }
 
-    mutating func follow(_ rule: StackRule) {
+    mutating func step(_ rule: StackRule) {
         if call != nil {
             guard let ending = call?.ending(deadline: rule.now) else { return }
             call = nil
@@ -41,7 +41,7 @@ struct MonitorWaker: ~Copyable {
     }
 
     private func complain(_ detail: String) {
-        log.note(
+        log.write(
             .toolstack,
             .warning,
             "XAPI could not be woken, so it sees the new liveset at its next poll; \(detail)"

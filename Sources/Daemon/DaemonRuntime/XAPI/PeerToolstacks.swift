@@ -50,7 +50,7 @@ struct PeerToolstacks: ~Copyable {
 
     mutating func step(_ status: EngineStatus, uuids: [String], interval: TimeSpan) {
         let now = status.takenAt
-        followXAPI(now: now)
+        detectXAPIStart(now: now)
         let members = status.view.members.filter {
             $0 == status.own ? waitEnd != .distantPast : status.peers[$0].isHeard
         }
@@ -74,7 +74,7 @@ struct PeerToolstacks: ~Copyable {
     }
 
     /// Notices each start of this host's XAPI, which begins its wait for the other hosts anew.
-    private mutating func followXAPI(now: MonotonicInstant) {
+    private mutating func detectXAPIStart(now: MonotonicInstant) {
         guard xapi?.isRunning != true || now >= searchAt else { return }
         searchAt = now + .seconds(10)
         // XAPI's watchdog process is older, and has the same name. So has each child until it runs its

@@ -89,7 +89,7 @@ final class StackService: Sendable {
             guard rule.memory != state.memory else { return rule }
             state.memory = rule.memory
             do throws(OwnFileError) { try StackSession.store(rule.memory) } catch {
-                log.note(.configuration, .error, "\(error)")
+                log.write(.configuration, .error, "\(error)")
             }
             return rule
         }
@@ -112,8 +112,8 @@ final class StackService: Sendable {
             let rule = rule()
             // Poll quickly after a removal, because XAPI should hear of the certificate at once.
             isSettled = rule.isOnline && rule.status?.view.removed.isEmpty == true
-            follow(rule)
-            if xapi.wakes { waker.follow(rule) }
+            advance(rule)
+            if xapi.wakes { waker.step(rule) }
             if waker.isCalling || rule.status?.view.master == nil { isSettled = false }
             guard waits[0].isReady, let stream = try? listener.accept(),
                 let bytes = try? stream.receive(until: rule.now + .seconds(1), isWhole: { !$0.isEmpty }),
@@ -163,9 +163,9 @@ final class StackService: Sendable {
         return xml.text
     }
 
-    private func follow(_ rule: StackRule) {
+    private func advance(_ rule: StackRule) {
         let disabledAt = state.withLock { state in
-            if let rounds = shared.parts?.storage.read() { state.statefile.note(rounds.lastDuration) }
+            if let rounds = shared.parts?.storage.read() { state.statefile.record(rounds.lastDuration) }
             if rule.isPoolDisabled, state.disabledAt == nil { state.disabledAt = rule.now }
             // Forget the outcome if the host joined just as it gave up; the daemon has then refused to stop.
             if rule.isOnline { state.outcome = nil }
@@ -216,7 +216,7 @@ final class StackService: Sendable {
     /// Each call sends a signal, because the daemon forgets a stop that it has refused.
     private func end(_ outcome: StackReply) {
         if state.withLock({ exchange(&$0.outcome, with: $0.outcome ?? outcome) }) == nil {
-            log.note(.daemonStopping, .notice, "HA ends on this host: \(outcome.text)")
+            log.write(.daemonStopping, .notice, "HA ends on this host: \(outcome.text)")
         }
         kill(getpid(), SIGTERM)
     }

@@ -24,7 +24,7 @@ struct ToolstackMonitor {
 
     func run() {
         while !service.rule().isOnline { pause(.milliseconds(200)) }
-        do throws(OwnFileError) { try ProtectionMark.set() } catch { note(.warning, "\(error)") }
+        do throws(OwnFileError) { try ProtectionMark.set() } catch { writeLog(.warning, "\(error)") }
         var remedies = ToolstackRule(attempts: xapi.restartAttempts, fences: xapi.fencesOnFailure)
         if let view = service.rule().status?.view { remedies.checkPassed(in: view) }
         if service.rule().memory.isHandingOver { handOver() } else { awaitRecovery() }
@@ -39,7 +39,7 @@ struct ToolstackMonitor {
             }
             guard let failure = check(isUrgent: { isUrgent(&remedies) }) else {
                 remedies.checkPassed(in: view)
-                noteDomains()
+                recordDomains()
                 continue
             }
             let rule = service.rule()
@@ -84,7 +84,7 @@ struct ToolstackMonitor {
         let former = service.health.withLock { health in
             health.checkingSince = nil
             if error == nil {
-                health.latency.note(clock.now() - begun)
+                health.latency.record(clock.now() - begun)
                 health.restartedAt = nil
             }
             return exchange(&health.error, with: error)
@@ -93,14 +93,14 @@ struct ToolstackMonitor {
             Condition(.xapiFailed, ["error": $0])
         }
         for new in service.shared.replacePassing(warning.map { [$0] } ?? [], of: .toolstack) {
-            note(.error, new.journalText)
+            writeLog(.error, new.journalText)
         }
-        if former != nil, error == nil { note(.notice, "XAPI answers again") }
+        if former != nil, error == nil { writeLog(.notice, "XAPI answers again") }
         return error
     }
 
     /// Updates the record of guest domains; every host keeps one, because any host can become coordinator.
-    private func noteDomains() {
+    private func recordDomains() {
         guard let status = service.rule().status, case (let domains, nil) = Dom0.guestDomains() else {
             return
         }
@@ -125,14 +125,14 @@ struct ToolstackMonitor {
     }
 
     private func restart() {
-        note(.warning, "this host restarts XAPI")
+        writeLog(.warning, "this host restarts XAPI")
         service.health.withLock { $0.restartedAt = $0.restartedAt ?? clock.now() }
         if let error = Dom0.failure(
             running: Dom0.systemctl,
             ["restart", "xapi.service"],
             within: xapi.restartTimeout
         ) {
-            note(.error, "XAPI was not restarted: \(error)")
+            writeLog(.error, "XAPI was not restarted: \(error)")
         }
     }
 
@@ -141,7 +141,7 @@ struct ToolstackMonitor {
     /// From the first step on, `ha_propose_master` waits. So an XAPI that starts meanwhile cannot act.
     private func handOver() {
         _ = service.rule { $0.isHandingOver = true }
-        note(
+        writeLog(
             .error,
             "XAPI keeps failing on the coordinator; this host stops XAPI so that another host takes over"
         )
@@ -190,7 +190,7 @@ struct ToolstackMonitor {
         {
             return fence("\(failure), and the pool could start a VM of this host again: \(doubt)")
         }
-        note(
+        writeLog(
             .error,
             "\(failure); the pool knows this host's VMs, so they keep running; repair XAPI, because this"
                 + " host is fenced if the new coordinator has to wait for this XAPI to restart a VM"
@@ -218,12 +218,12 @@ struct ToolstackMonitor {
     }
 
     private func fence(_ reason: String) {
-        note(.critical, "\(reason); this host fences itself")
+        writeLog(.critical, "\(reason); this host fences itself")
         while service.shared.parts?.engineClient.ask(.fenceForToolstack) == nil { pause(.milliseconds(200)) }
     }
 
     private func pause(_ span: TimeSpan) { clock.sleep(until: clock.now() + span) }
-    private func note(_ level: EventLevel, _ sentence: String) {
-        service.log.note(.toolstack, level, sentence)
+    private func writeLog(_ level: EventLevel, _ sentence: String) {
+        service.log.write(.toolstack, level, sentence)
     }
 }

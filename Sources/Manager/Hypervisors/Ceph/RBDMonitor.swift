@@ -68,10 +68,10 @@ final class RBDMonitor: Sendable {
     }
 
     /// `run` describes the emulator of the VM with a UUID.
-    func follow(_ run: (String) -> RBDState.Run?) {
+    func update(_ run: (String) -> RBDState.Run?) {
         var runs: [String: RBDState.Run] = [:]
         for uuid in state.withLock({ $0.vms }).keys { runs[uuid] = run(uuid) }
-        prober.hurry(state.withLock { [runs] in $0.follow(runs) })
+        prober.hurry(state.withLock { [runs] in $0.update(runs) })
     }
 
     private func probe(_ disks: [RBDDisk], _ connection: LibvirtConnection) {
@@ -86,7 +86,7 @@ final class RBDMonitor: Sendable {
         where run.hasDiskError && answer.findings.contains(where: { $0.error == nil }) {
             failed[uuid] = connection.failedDisks(of: uuid)
         }
-        state.withLock { [failed] in $0.take(answer, of: look, failedTargets: failed, now: BootClock().now())
+        state.withLock { [failed] in $0.apply(answer, of: look, failedTargets: failed, now: BootClock().now())
         }
         changed()
     }

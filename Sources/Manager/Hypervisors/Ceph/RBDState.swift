@@ -73,7 +73,7 @@ package struct RBDState: Sendable {
     }
 
     /// Takes the emulators that run now, by UUID; returns the disks whose probes have become due.
-    package mutating func follow(_ present: [String: Run]) -> [RBDDisk] {
+    package mutating func update(_ present: [String: Run]) -> [RBDDisk] {
         runs = runs.filter { present[$0.key]?.pid == $0.value.run.pid }
         let changed = present.filter { runs[$0.key]?.run != $0.value }
         for (uuid, run) in changed {
@@ -114,7 +114,7 @@ package struct RBDState: Sendable {
     }
 
     /// `failedTargets` are, by UUID, the disks on which an emulator has an I/O error other than "no space".
-    package mutating func take(
+    package mutating func apply(
         _ answer: RBDInspection.Answer,
         of look: Look,
         failedTargets: [String: [String]] = [:],

@@ -43,7 +43,7 @@ package final class DRBDDriver: MirrorDriver, Sendable {
         (try? DRBDResource(mirror).permit(isPermitted)) != nil
     }
 
-    package func takeOutcome(of path: String) -> MirrorAction.Outcome? {
+    package func consumeOutcome(of path: String) -> MirrorAction.Outcome? {
         outcomes.withLock { $0.removeValue(forKey: path) }
     }
 

@@ -64,7 +64,7 @@ package struct RecordedDomain: Equatable {
         currentSnapshot = history.current
     }
 
-    package mutating func takeHistory(of other: RecordedDomain) {
+    package mutating func copyHistory(of other: RecordedDomain) {
         snapshots = other.snapshots
         currentSnapshot = other.currentSnapshot
         checkpoints = other.checkpoints
@@ -92,7 +92,7 @@ package struct RecordedDomain: Equatable {
     ///
     /// Without libvirt's own stored definition, each stored disk that was in use follows the guest, as it
     /// does in libvirt. With it, `former` tells a device that an edit has removed from a hot-plugged one.
-    package mutating func follow(
+    package mutating func update(
         _ live: XMLTree,
         state: DomainXML?,
         isStoredCurrent: Bool,

@@ -22,7 +22,7 @@ final class Answers: Sendable {
 
     func put(_ letter: Letter) { letters.withLock { $0.append(letter) } }
 
-    func takeAll() -> [Letter] {
+    func consumeAll() -> [Letter] {
         letters.withLock { letters in
             defer { letters = [] }
             return letters

@@ -57,7 +57,7 @@ extension DomainRecord {
             phase: phase,
             process: nil
         )
-        if let domain = try? DomainXML(order.definition) { routes.follow(domain, volumes: [:]) }
+        if let domain = try? DomainXML(order.definition) { routes.update(domain, volumes: [:]) }
     }
 }
 

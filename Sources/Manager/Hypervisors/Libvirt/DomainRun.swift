@@ -64,12 +64,12 @@ final class DomainRun {
             process: process
         )
         self.init(record, .running, now: now, isUnmanaged: true)
-        notePause(of: domain)
+        recordPause(of: domain)
     }
 
     /// Notes the pause; an unmanaged emulator may only be starting or ending, so it runs only if libvirt says
     /// so.
-    func notePause(of domain: LibvirtDomain?) {
+    func recordPause(of domain: LibvirtDomain?) {
         if let domain, domain.state != .paused || domain.pause != nil { wasSeenRunning = true }
         isPaused = isUnmanaged ? domain?.state != .running : domain?.state == .paused
         pause = domain?.pause
@@ -77,7 +77,7 @@ final class DomainRun {
     }
 
     /// The domain runs by `order` from now on, as if that had started it.
-    func follow(_ order: GuestSpec, boot: String) {
+    func adopt(_ order: GuestSpec, boot: String) {
         record.orderID = order.orderID
         record.incarnation = order.incarnation
         record.boot = boot

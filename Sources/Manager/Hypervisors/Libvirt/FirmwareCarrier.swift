@@ -91,7 +91,7 @@ final class FirmwareCarrier: Sendable {
         }
     }
 
-    func takeSentences() -> [String] { shared.withLock { exchange(&$0.sentences, with: []) } }
+    func consumeMessages() -> [String] { shared.withLock { exchange(&$0.sentences, with: []) } }
 
     private func carry(_ file: FirmwareFile, _ former: Progress?, recorded: Int) -> Progress? {
         guard let modified = try? FileStatus.of(file.path).modified,

@@ -49,7 +49,7 @@ struct Housekeeping {
             guard let live else {
                 throw LibvirtError(.refused, "libvirt does not describe the running domain")
             }
-            recorded.follow(live, state: nil, isStoredCurrent: false)
+            recorded.update(live, state: nil, isStoredCurrent: false)
         }
         recorded.rename(to: connection.freeName(name, for: uuid))
         try connection.define(recorded.stored.document)

@@ -213,10 +213,10 @@ final class Inspector: Sendable {
             for uuid in former.keys where shared.vms[uuid] == nil {
                 shared.knowledge.register.paths[uuid] = nil
                 shared.knowledge.register.set([], of: uuid)
-                shared.inspection.note(uuid, homes: nil, isSaved: false)
-                shared.inspection.note(uuid, Mobility())
+                shared.inspection.record(uuid, homes: nil, isSaved: false)
+                shared.inspection.record(uuid, Mobility())
                 shared.inspection.set(changingImage: nil, of: uuid)
-                shared.inspection.note(uuid, conditions: [])
+                shared.inspection.record(uuid, conditions: [])
                 shared.findings[uuid] = nil
                 shared.lanes[uuid] = nil
                 storage.counters.release(uuid)
@@ -246,7 +246,7 @@ final class Inspector: Sendable {
         let former = shared.withLock { exchange(&$0.ownDomains, with: ownDomains) }
         guard former != ownDomains else { return }
         for uuid in former.keys where ownDomains[uuid] == nil {
-            note(localDisks: [:], of: uuid)
+            record(localDisks: [:], of: uuid)
             record(rawFiles: [], of: uuid)
         }
         prober.track(shared.withLock { $0.subjects })
@@ -263,7 +263,7 @@ final class Inspector: Sendable {
                 found.merge(StartChecks(domain: domain, connection: connection).placed.local) { $1 }
             }
         }
-        note(localDisks: found ?? [:], of: uuid)
+        record(localDisks: found ?? [:], of: uuid)
         guard found != nil else { return }
         let raw = BoundedCall.within(Inspector.registerTimeout) {
             texts.compactMap { try? DomainXML($0) }.flatMap {
@@ -283,7 +283,7 @@ final class Inspector: Sendable {
         }
     }
 
-    private func note(localDisks: [String: DiskHomes.File], of uuid: String) {
+    private func record(localDisks: [String: DiskHomes.File], of uuid: String) {
         shared.withLock { shared in
             let own = localDisks.isEmpty || shared.ownDomains[uuid] == nil ? nil : localDisks
             guard own != shared.localDisks[uuid] else { return }
@@ -375,7 +375,7 @@ final class Inspector: Sendable {
     }
 
     /// A volume keeps its last target, because libvirt stops a storage pool that it cannot refresh.
-    private func note(_ volumes: [String: VolumePlace]) {
+    private func record(_ volumes: [String: VolumePlace]) {
         shared.withLock {
             $0.volumes.merge(volumes) { old, new in
                 new.isListed ? new : VolumePlace(target: old.target, isListed: false)
@@ -429,7 +429,7 @@ final class Inspector: Sendable {
         let checks = domain.map { StartChecks(domain: $0, connection: connection) }
         let volumes = checks?.volumes() ?? [:]
         // Noted first, because the other checks read the disks and may hang.
-        note(volumes)
+        record(volumes)
         rbd.track(vm, disks: checks?.rbdDisks ?? [])
         let placed = checks?.placed
         let needs = placed.map { storage.needs(of: vm, $0, runsHere: runsHere) } ?? []
@@ -465,8 +465,8 @@ final class Inspector: Sendable {
             guard shared.vms[vm.uuid] == vm else { return }
 
             shared.register(vm, paths: domain?.diskPaths(volumes: volumes) ?? [], files: files)
-            shared.inspection.note(vm.uuid, homes: homes, isSaved: isSaved)
-            shared.inspection.note(vm.uuid, mobility ?? Mobility())
+            shared.inspection.record(vm.uuid, homes: homes, isSaved: isSaved)
+            shared.inspection.record(vm.uuid, mobility ?? Mobility())
             shared.inspection.set(changingImage: changing, of: vm.uuid)
             shared.findings[vm.uuid] = Findings(
                 definitionHash: vm.definitionHash,
@@ -482,7 +482,7 @@ final class Inspector: Sendable {
             }
             for (path, serial) in serials where serial > 0 { shared.inspection.firmware[path] = serial }
             shared.changed.remove(vm.uuid)
-            shared.inspection.note(vm.uuid, conditions: conditions)
+            shared.inspection.record(vm.uuid, conditions: conditions)
         }
         guard changing == nil else { return .seconds(1) }
         guard vm.isWantedOn else { return isFit ? nil : Inspector.interval }
@@ -518,7 +518,7 @@ private struct Mobility {
 }
 
 extension Inspection {
-    fileprivate mutating func note(_ uuid: String, _ mobility: Mobility) {
+    fileprivate mutating func record(_ uuid: String, _ mobility: Mobility) {
         func setting<Value>(_ reason: Value?, in reasons: [String: Value]?) -> [String: Value]? {
             var all = reasons ?? [:]
             all[uuid] = reason
@@ -537,13 +537,13 @@ extension Inspection {
         changingImages = all.isEmpty ? nil : all
     }
 
-    fileprivate mutating func note(_ uuid: String, conditions own: [Condition]) {
+    fileprivate mutating func record(_ uuid: String, conditions own: [Condition]) {
         var all = conditions ?? [:]
         all[uuid] = own.isEmpty ? nil : own
         conditions = all.isEmpty ? nil : all
     }
 
-    fileprivate mutating func note(_ uuid: String, homes own: DiskHomes?, isSaved: Bool) {
+    fileprivate mutating func record(_ uuid: String, homes own: DiskHomes?, isSaved: Bool) {
         var all = homes ?? [:]
         all[uuid] = own
         homes = all.isEmpty ? nil : all

@@ -17,7 +17,7 @@ extension LibvirtDriver {
             if how == .shutDown || how == .saved { routes.usesIOUring = false }
             run.proof = WriteProof(routes)
         }
-        note(run.proof?.risk(waitingUntil: now + .milliseconds(100)), of: run, now)
+        record(run.proof?.risk(waitingUntil: now + .milliseconds(100)), of: run, now)
         return run.lateWrites != nil
     }
 
@@ -25,10 +25,10 @@ extension LibvirtDriver {
     func watchDying(_ run: DomainRun, _ now: MonotonicInstant) {
         guard run.lateWrites != nil || now - run.lookedAt >= .seconds(2) else { return }
         run.lookedAt = now
-        note(run.record.process?.isDying == true ? .thread : nil, of: run, now)
+        record(run.record.process?.isDying == true ? .thread : nil, of: run, now)
     }
 
-    private func note(_ risk: LateWriteRisk?, of run: DomainRun, _ now: MonotonicInstant) {
+    private func record(_ risk: LateWriteRisk?, of run: DomainRun, _ now: MonotonicInstant) {
         let since = run.lateWrites?.since ?? now
         run.lateWrites = risk.map { ($0, since) }
         // Every emulator shows such a risk briefly while it exits, so report only a risk that lasts.
@@ -36,18 +36,18 @@ extension LibvirtDriver {
     }
 
     /// Records where a running domain writes.
-    func followRoutes(of run: DomainRun, _ domain: DomainXML, isNew: Bool) {
+    func recordRoutes(of run: DomainRun, _ domain: DomainXML, isNew: Bool) {
         // Look again while paths may be missing: a volume's path becomes known later than the definition.
         guard isNew || run.record.routes.usesSockets || run.record.routes.paths.isEmpty else { return }
         let former = run.record.routes
-        run.record.routes.follow(domain, volumes: volumes)
+        run.record.routes.update(domain, volumes: volumes)
         if run.record.routes != former, !run.isUnmanaged { try? files.write(run.record) }
     }
 }
 
 extension WriteRoutes {
     /// Takes the present disks of a domain; the emulator completes its writes to a disk that it gives up.
-    mutating func follow(_ domain: DomainXML, volumes: [String: VolumePlace]) {
+    mutating func update(_ domain: DomainXML, volumes: [String: VolumePlace]) {
         let disks = domain.disks.filter(\.isWritable)
         let places = disks.compactMap { disk in
             disk.path ?? disk.volume.flatMap { volumes["\(VolumePlace.prefix)\($0.pool)/\($0.name)"]?.target }

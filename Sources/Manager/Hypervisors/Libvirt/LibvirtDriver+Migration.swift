@@ -30,7 +30,7 @@ extension LibvirtDriver {
         )
         let run = DomainRun(record, .incoming, now: now)
         run.address = address.migrationURI
-        _ = monitor.takeEnding(definition.uuid)
+        _ = monitor.consumeEnding(definition.uuid)
         files.remove(definition.uuid)
         try files.write(record)
         runs[definition.uuid] = run
@@ -202,7 +202,7 @@ extension LibvirtDriver {
     package func resume(_ name: String, permit: () throws(StartRefusal) -> MonotonicInstant)
         throws(HypervisorError)
     {
-        takeAnswers()
+        processAnswers()
         guard let run = run(name), run.step == .incoming || run.step == .released, !run.wasStopped else {
             throw .failed(name: name, reason: "it has not arrived")
         }

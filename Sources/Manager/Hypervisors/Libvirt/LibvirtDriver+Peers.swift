@@ -33,7 +33,7 @@ extension LibvirtDriver {
         let now = clock.now()
         let live = peerLives[guest.uuid]?.live ?? LiveDomain()
         peerLives[guest.uuid] = (live, now)
-        _ = live.take(seen.texts)
+        _ = live.update(seen.texts)
         return live.definition(
             DefinitionQuery(uuid: guest.uuid, former: recorded, isHome: false, isWantedOn: true),
             stored: nil

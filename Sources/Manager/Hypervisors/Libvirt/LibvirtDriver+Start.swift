@@ -10,7 +10,7 @@ extension LibvirtDriver {
     package func start(_ order: GuestSpec, permit: () throws(StartRefusal) -> MonotonicInstant)
         throws(HypervisorError)
     {
-        takeAnswers()
+        processAnswers()
         let definition = try definition(of: order)
         guard let run = runs[definition.uuid] else {
             try throwFailure(of: order, uuid: definition.uuid)
@@ -92,7 +92,7 @@ extension LibvirtDriver {
         let places = definition.volumes.compactMap { $0.identity.flatMap { volumes[$0]?.target } }
         run.progress = StartProgress(disks: definition.storages + places, now: now)
         // Discard a late event from an earlier run of this domain.
-        _ = monitor.takeEnding(definition.uuid)
+        _ = monitor.consumeEnding(definition.uuid)
         run.isAwaited = true
         run.isNeverResumed = true
         runs[definition.uuid] = run
@@ -191,7 +191,7 @@ extension LibvirtDriver {
         let deadline = clock.now() + LibvirtDriver.releaseLimit
         while run.isAwaited, clock.now() < deadline {
             clock.sleep(until: clock.now() + .milliseconds(2))
-            takeAnswers()
+            processAnswers()
         }
         guard run.step == .running else {
             throw .preparing(name: name, reason: "libvirt does not say whether it runs; it counts as running")
@@ -200,8 +200,8 @@ extension LibvirtDriver {
 
     // MARK: Answers
 
-    func takeAnswers() {
-        for letter in answers.takeAll() {
+    func processAnswers() {
+        for letter in answers.consumeAll() {
             guard let run = runs[letter.uuid], run.record.orderID == letter.orderID else { continue }
             if case .guestAgent(let answer) = letter.answer {
                 run.guestAgent.record(answer, now: clock.now())

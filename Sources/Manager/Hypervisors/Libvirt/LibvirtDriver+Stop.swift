@@ -59,18 +59,18 @@ extension LibvirtDriver {
     }
 
     /// Updates a domain's state from its timeouts and libvirt's newest list.
-    func follow(_ run: DomainRun, _ snapshot: LibvirtSnapshot?, _ now: MonotonicInstant) {
+    func reconcile(_ run: DomainRun, _ snapshot: LibvirtSnapshot?, _ now: MonotonicInstant) {
         if let killAt = run.killAt, now >= killAt {
             run.killAt = nil
             run.pressedAt = .distantPast
         }
         breakStuckStart(run, now)
         freeFromMigration(run, now)
-        if let snapshot { noteSeen(run, snapshot) }
+        if let snapshot { recordSeen(run, snapshot) }
         guard let snapshot, snapshot.begun > run.changedAt, !run.isAwaited else { return }
         let domain = snapshot.domain(run.record.uuid)
-        take(domain, for: run, now)
-        if let domain, run.step == .running { followEmulator(of: run, domain) }
+        applyListing(domain, for: run, now)
+        if let domain, run.step == .running { findNewEmulator(of: run, domain) }
         if run.step == .incoming, let domain {
             run.isMade = true
             // The domain was resumed manually or by an earlier run of the manager.
@@ -95,7 +95,7 @@ extension LibvirtDriver {
         if now - run.pressedAt > LibvirtDriver.pressInterval { press(run, now) }
     }
 
-    private func noteSeen(_ run: DomainRun, _ snapshot: LibvirtSnapshot) {
+    private func recordSeen(_ run: DomainRun, _ snapshot: LibvirtSnapshot) {
         if snapshot.domain(run.record.uuid) != nil {
             // Count it as watched only if it was read; an unread domain may have changed its disks.
             if snapshot.texts[run.record.uuid] != nil { run.watchedAt = snapshot.confirmed }
@@ -105,8 +105,8 @@ extension LibvirtDriver {
         }
     }
 
-    private func take(_ domain: LibvirtDomain?, for run: DomainRun, _ now: MonotonicInstant) {
-        run.notePause(of: domain)
+    private func applyListing(_ domain: LibvirtDomain?, for run: DomainRun, _ now: MonotonicInstant) {
+        run.recordPause(of: domain)
         if domain?.pause == .diskError { run.diskErrorAt = now }
         // Keep the disk error for a moment, because a guest that was resumed too early pauses again at once.
         if !run.isPaused, now - run.diskErrorAt < .seconds(3) { run.pause = run.pause ?? .diskError }
@@ -118,7 +118,7 @@ extension LibvirtDriver {
     }
 
     /// Finds the new emulator if somebody has restarted the domain, because a fence must stop that one too.
-    private func followEmulator(of run: DomainRun, _ domain: LibvirtDomain) {
+    private func findNewEmulator(of run: DomainRun, _ domain: LibvirtDomain) {
         // While libvirt is watched, a new start makes a new list, so one look for each list is enough.
         let list = freshSnapshot?.begun
         let isAlive = list != nil && run.livedAtList == list || run.record.process?.isRunning == true
@@ -127,7 +127,7 @@ extension LibvirtDriver {
             let process = emulator.process(of: domain.name),
             process != run.record.process, process.isRunning
         else { return }
-        _ = monitor.takeEnding(domain.uuid)
+        _ = monitor.consumeEnding(domain.uuid)
         if run.isUnmanaged { run.record.process = process } else { try? enclose(run) }
     }
 
@@ -170,7 +170,7 @@ extension LibvirtDriver {
         let record = run.record
         // Without an event, which a stopped manager misses, look for a managed save.
         let how =
-            monitor.takeEnding(record.uuid)
+            monitor.consumeEnding(record.uuid)
             ?? (snapshot?.stored[record.uuid]?.hasManagedSave == true ? .saved : .unknown)
         let cause = cause(of: run, how, now)
         if [.destroyed, .saved, .shutDown].contains(cause), record.phase == .running, how != .migrated {

@@ -145,13 +145,13 @@ extension LibvirtDriver {
         }
     }
 
-    package func takeNews() -> [StoreNews] {
-        let changes = monitor.takeDefinitionChanges().map { uuid, isDefined in
+    package func consumeNews() -> [StoreNews] {
+        let changes = monitor.consumeDefinitionChanges().map { uuid, isDefined in
             inspector.checkAgain(uuid)
             return isDefined ? StoreNews.defined(uuid: uuid) : .undefined(uuid: uuid)
         }
-        return (carrier.takeSentences() + exchange(&notices, with: [])).map { .warning($0) }
-            + inspector.needMonitor.takeSentences().map { .notice($0) } + changes
+        return (carrier.consumeMessages() + exchange(&notices, with: [])).map { .warning($0) }
+            + inspector.needMonitor.consumeMessages().map { .notice($0) } + changes
             + chores.news.withLock { exchange(&$0, with: []) }
     }
 

@@ -157,12 +157,12 @@ extension LibvirtDriver {
     }
 
     /// Notes the definitions in `snapshot`, and tells the carrier which firmware files are in use.
-    func followDefinitions(_ snapshot: LibvirtSnapshot?, _ now: MonotonicInstant) {
+    func syncDefinitions(_ snapshot: LibvirtSnapshot?, _ now: MonotonicInstant) {
         var jobs: [FirmwareCarrier.Job: Int] = [:]
         for (uuid, run) in runs {
             let live = lives[uuid] ?? LiveDomain()
             lives[uuid] = live
-            let isNew = live.take(run.record.phase == .running ? snapshot?.texts[uuid] : nil)
+            let isNew = live.update(run.record.phase == .running ? snapshot?.texts[uuid] : nil)
             guard run.record.phase == .running else { continue }
             if isNew || !run.isDescribed || !run.record.firmware.isEmpty, let plan = inspector.plan(of: uuid)
             {
@@ -172,7 +172,7 @@ extension LibvirtDriver {
                     jobs[FirmwareCarrier.Job(file: file, orderID: name)] = plan.serials[file.path] ?? 0
                 }
             }
-            if let state = live.state { followRoutes(of: run, state, isNew: isNew) }
+            if let state = live.state { recordRoutes(of: run, state, isNew: isNew) }
             if isNew || run.liveNeeds == nil { run.liveNeeds = live.state?.needs }
             guard !run.isUnmanaged else { continue }
             if isNew || !run.isDescribed, let state = live.state {
@@ -186,7 +186,7 @@ extension LibvirtDriver {
         }
         carrier.set(jobs)
         // Refill no drive during a migration, which must find the drives as it has described them.
-        media.follow(owed: Set(runs.filter { $1.step == .running && lives[$0]?.owesMedia == true }.keys))
+        media.track(owed: Set(runs.filter { $1.step == .running && lives[$0]?.owesMedia == true }.keys))
         if carrier.beginsToHang(now: now) { sideQueue.add { [carrier] in carrier.outdateCopies() } }
 
     }

@@ -21,7 +21,7 @@ extension LibvirtDriver {
     /// Notes the disks of unmanaged guests, so that no host starts a VM on one of these disks.
     ///
     /// The same goes for any guest that has files open of which libvirt says nothing.
-    func noteUnmanagedDisks(_ snapshot: LibvirtSnapshot?) {
+    func recordUnmanagedDisks(_ snapshot: LibvirtSnapshot?) {
         let former = exchange(&unmanaged, with: [:])
         for (uuid, texts) in snapshot?.texts ?? [:]
         where runs[uuid]?.isUnmanaged == true || texts.open?.unlisted.isEmpty == false {
@@ -65,7 +65,7 @@ extension LibvirtDriver {
         guard run.isUnmanaged else { return }
         failures[run.record.uuid] = nil
         files.remove(run.record.uuid)
-        run.follow(order, boot: settings.boot)
+        run.adopt(order, boot: settings.boot)
         run.migrationBlocker = definition?.migrationBlocker
         try enclose(run)
     }

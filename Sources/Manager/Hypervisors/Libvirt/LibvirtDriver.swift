@@ -252,27 +252,27 @@ package final class LibvirtDriver: HypervisorDriver {
 
     /// The guests that are gone since the last call.
     package func ended() -> [GuestEnd] {
-        takeAnswers()
+        processAnswers()
         let now = clock.now()
         let snapshot = monitor.snapshot
         let isNewList = snapshot?.begun != listedAt
         if isNewList {
             findUnmanaged(snapshot, now)
-            noteUnmanagedDisks(snapshot)
+            recordUnmanagedDisks(snapshot)
             inspector.track(ownDomains: snapshot?.descriptions ?? [:])
             known = snapshot?.known
             lives = lives.filter { known?[$0.key] != nil || runs[$0.key] != nil }
             for uuid in (known ?? [:]).keys where lives[uuid] == nil { lives[uuid] = LiveDomain() }
         }
         self.snapshot = snapshot
-        followDefinitions(snapshot, now)
+        syncDefinitions(snapshot, now)
         listedAt = snapshot?.begun ?? listedAt
         if let snapshot { checkCheckpoints(snapshot) }
         var ends: [GuestEnd] = []
         let runCount = runs.count
         visitors.formUnion(runs.keys)
         for (id, run) in runs {
-            follow(run, snapshot, now)
+            reconcile(run, snapshot, now)
             guard isGone(run, snapshot) else {
                 run.goneSince = nil
                 run.proof = nil
@@ -281,7 +281,7 @@ package final class LibvirtDriver: HypervisorDriver {
             }
             guard isReportedOrLate(run, now), !mayStillWrite(run, now) else { continue }
             runs[id] = nil
-            _ = lives[id]?.take(nil)
+            _ = lives[id]?.update(nil)
             if !run.isUnmanaged { files.remove(id) }
             inspector.storage.counters.release(id)
             inspector.checkAgain(id)
@@ -294,7 +294,7 @@ package final class LibvirtDriver: HypervisorDriver {
             }
             if let end = ending(of: run, now) { ends.append(end) }
         }
-        rbd.follow(rbdRun)
+        rbd.update(rbdRun)
         let isStarting = runs.values.contains { $0.step == .creating }
         trials.shared.withLock { $0.isStartingVMs = isStarting }
         if isNewList || runs.count != runCount { deactivateLeftDisks() }

@@ -134,7 +134,7 @@ final class LibvirtMonitor: Sendable {
     func ending(of uuid: String) -> DomainEnding.How? { shared.withLock { $0.endings[uuid] } }
 
     /// By UUID: whether the last change since the last call has defined the domain, or undefined it.
-    func takeDefinitionChanges() -> [String: Bool] {
+    func consumeDefinitionChanges() -> [String: Bool] {
         shared.withLock { exchange(&$0.definitionChanges, with: [:]) }
     }
 
@@ -142,7 +142,7 @@ final class LibvirtMonitor: Sendable {
     func hasFailedIO(_ uuid: String) -> Bool { shared.withLock { $0.failedIO.contains(uuid) } }
 
     /// Removes and returns how a domain ended, if libvirt reported it.
-    func takeEnding(_ uuid: String) -> DomainEnding.How? {
+    func consumeEnding(_ uuid: String) -> DomainEnding.How? {
         shared.withLock { $0.endings.removeValue(forKey: uuid) }
     }
 

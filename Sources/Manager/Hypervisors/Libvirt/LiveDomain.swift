@@ -36,7 +36,7 @@ final class LiveDomain {
     private var last: (inputs: Inputs, answer: LiveDefinition?)?
 
     /// Takes what runs now; returns whether that is a new state.
-    func take(_ texts: DomainTexts?) -> Bool {
+    func update(_ texts: DomainTexts?) -> Bool {
         guard texts != self.texts else { return false }
         self.texts = texts
         guard let texts else { return false }
@@ -72,7 +72,7 @@ final class LiveDomain {
                 result = former
             }
             if inputs.query.keepsHistory, let former {
-                result?.takeHistory(of: former)
+                result?.copyHistory(of: former)
             } else {
                 result?.set(stored.history)
             }
@@ -82,7 +82,7 @@ final class LiveDomain {
         var holds: [Hold] = []
         if texts != nil {
             guard let live else { return nil }
-            result?.follow(
+            result?.update(
                 live.withMedia(of: former?.next),
                 state: state,
                 isStoredCurrent: inputs.stored != nil,

@@ -72,7 +72,7 @@ final class MediaMonitor: Sendable {
         prober.hurry([.definitions])
     }
 
-    func follow(owed: Set<String>) {
+    func track(owed: Set<String>) {
         if shared.withLock({ exchange(&$0.owed, with: owed) }) != owed { trackSubjects() }
     }
 

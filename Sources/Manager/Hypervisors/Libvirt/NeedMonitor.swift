@@ -124,7 +124,7 @@ final class NeedMonitor: Sendable {
     }
 
     func close() { prober.close() }
-    func takeSentences() -> [String] { shared.withLock { exchange(&$0.sentences, with: []) } }
+    func consumeMessages() -> [String] { shared.withLock { exchange(&$0.sentences, with: []) } }
 
     func track(_ uuids: Set<String>, waiting: Set<String>) {
         shared.withLock { shared in

@@ -62,7 +62,7 @@ final class PeerMonitor: Sendable {
             if let connection = try? LibvirtConnection(uri: uri, changed: { [weak self] in self?.heard($0) }),
                 (try? list(connection)) != nil
             {
-                try? follow(connection)
+                try? poll(connection)
                 pause = PeerMonitor.pollInterval
             }
             let polls = shared.withLock { $0.polls }
@@ -71,7 +71,7 @@ final class PeerMonitor: Sendable {
         }
     }
 
-    private func follow(_ connection: LibvirtConnection) throws(LibvirtError) {
+    private func poll(_ connection: LibvirtConnection) throws(LibvirtError) {
         var isBusy: Bool { shared.withLock { $0.polls || clock.now() - $0.eventAt < PeerMonitor.echo } }
         while connection.isAlive, !shared.withLock({ $0.isClosed }) {
             _ = waker.wait(

@@ -41,7 +41,7 @@ struct StartProgress {
         let folder = process().map { "/proc/\($0.pid)" }
         let counters = folder.map { HostProbe.lines($0 + "/io") } ?? []
         let sizes = folder.flatMap { SmallFile.firstLine(of: $0 + "/statm") }?.split(separator: " ") ?? []
-        note(
+        record(
             bytes: counters.prefix(2).reduce(0) { $0 + (Int($1.filter(\.isNumber)) ?? 0) },
             pages: sizes.dropFirst().first.flatMap { Int($0) } ?? 0,
             now: now
@@ -49,7 +49,7 @@ struct StartProgress {
     }
 
     /// Takes what the emulator has read and written, and how many pages it has.
-    mutating func note(bytes: Int, pages: Int, now: MonotonicInstant) {
+    mutating func record(bytes: Int, pages: Int, now: MonotonicInstant) {
         // Ignore a few bytes, which timers and the monitor move even in an idle emulator.
         let (hasMoved, hasGrown) = (bytes - last.bytes >= 4096, pages > last.pages)
         if hasMoved || hasGrown {

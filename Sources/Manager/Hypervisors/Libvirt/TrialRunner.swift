@@ -217,7 +217,7 @@ final class TrialRunner: Sendable {
         let running = monitor.snapshot?.domains.filter { $0.state == .running }.map(\.uuid) ?? []
         shared.withLock { shared in
             let before = shared.schedule.current
-            shared.schedule.follow(fingerprints, now: now)
+            shared.schedule.update(fingerprints, now: now)
             // Forget the failed trial of a VM that runs here.
             for uuid in running where before[uuid]?.error != nil { shared.schedule.entries[uuid] = nil }
             shared.sizes = sizes
@@ -250,7 +250,7 @@ final class TrialRunner: Sendable {
         }
         let now = clock.now()
         let entries = shared.withLock { shared in
-            shared.schedule.note(entry, of: vm, now: now)
+            shared.schedule.record(entry, of: vm, now: now)
             let isLast = shared.schedule.due(after: .zero, now: now, wallSeconds: WallClock.secondsSince1970)
                 .allSatisfy {
                     monitor.snapshot?.domain($0) != nil

@@ -29,7 +29,7 @@ struct TrialSchedule {
     private static let longestWait = TimeSpan.seconds(86_400)
 
     /// Takes the fingerprints of all VMs.
-    mutating func follow(_ fingerprints: [String: UInt64], now: MonotonicInstant) {
+    mutating func update(_ fingerprints: [String: UInt64], now: MonotonicInstant) {
         subjects = fingerprints.reduce(into: [:]) { new, item in
             let former = subjects[item.key]
             new[item.key] =
@@ -38,7 +38,7 @@ struct TrialSchedule {
     }
 
     /// `entry` is nil for a trial without a result.
-    mutating func note(_ entry: Entry?, of uuid: String, now: MonotonicInstant) {
+    mutating func record(_ entry: Entry?, of uuid: String, now: MonotonicInstant) {
         entries = entries.filter { subjects[$0.key] != nil }
         if let entry { entries[uuid] = entry }
         guard var subject = subjects[uuid] else { return }

@@ -80,7 +80,7 @@ extension LibvirtConnection {
         var history = DomainHistory()
         try unsafe eachSnapshot(of: uuid) { snapshot in
             let text = unsafe virDomainSnapshotGetXMLDesc(snapshot, VIR_DOMAIN_SNAPSHOT_XML_SECURE.rawValue)
-            guard let text = unsafe LibvirtConnection.take(text) else { return -1 }
+            guard let text = unsafe LibvirtConnection.consumeString(text) else { return -1 }
             history.snapshots.append(text)
             if unsafe virDomainSnapshotIsCurrent(snapshot, 0) == 1 {
                 history.current = unsafe String(cString: virDomainSnapshotGetName(snapshot))
@@ -92,7 +92,7 @@ extension LibvirtConnection {
                 checkpoint,
                 VIR_DOMAIN_CHECKPOINT_XML_NO_DOMAIN.rawValue
             )
-            guard let text = unsafe LibvirtConnection.take(text) else { return -1 }
+            guard let text = unsafe LibvirtConnection.consumeString(text) else { return -1 }
             history.checkpoints.append(text)
             return 0
         }

@@ -18,7 +18,7 @@ extension LibvirtConnection {
         if kind == .stored { flags |= VIR_DOMAIN_XML_INACTIVE.rawValue }
         var text: String?
         try unsafe call(uuid, "describe") { domain in
-            text = unsafe LibvirtConnection.take(virDomainGetXMLDesc(domain, flags))
+            text = unsafe LibvirtConnection.consumeString(virDomainGetXMLDesc(domain, flags))
             return text == nil ? -1 : 0
         }
         return text ?? ""
@@ -34,7 +34,7 @@ extension LibvirtConnection {
             // libvirt fills at most 64 entries, whose names the caller frees.
             let count = unsafe virDomainGetDiskErrors(domain, &errors, 64, 0)
             for index in 0..<Int(max(count, 0)) {
-                guard let target = unsafe LibvirtConnection.take(errors[index].disk),
+                guard let target = unsafe LibvirtConnection.consumeString(errors[index].disk),
                     unsafe errors[index].error == VIR_DOMAIN_DISK_ERROR_UNSPEC.rawValue
                 else { continue }
                 targets.append(target)
@@ -52,7 +52,9 @@ extension LibvirtConnection {
         defer { unsafe giveBack(connection) }
         let xml = definition.withoutPassedCards.document
         guard
-            unsafe LibvirtConnection.take(virConnectDomainXMLToNative(connection, "qemu-argv", xml, 0)) == nil
+            unsafe LibvirtConnection.consumeString(
+                virConnectDomainXMLToNative(connection, "qemu-argv", xml, 0)
+            ) == nil
         else { return }
         throw LibvirtError.last("check a definition")
     }
@@ -90,7 +92,7 @@ extension LibvirtConnection {
         }
         guard let volume = unsafe found else { throw LibvirtError.last("look up a volume") }
         defer { unsafe virStorageVolFree(volume) }
-        return unsafe LibvirtConnection.take(virStorageVolGetPath(volume)) ?? ""
+        return unsafe LibvirtConnection.consumeString(virStorageVolGetPath(volume)) ?? ""
     }
 
     /// The corresponding C function is `virStoragePoolGetXMLDesc`.
@@ -99,7 +101,7 @@ extension LibvirtConnection {
         defer { unsafe giveBack(connection) }
         guard let pool = unsafe virStoragePoolLookupByName(connection, name) else { return nil }
         defer { unsafe virStoragePoolFree(pool) }
-        return unsafe LibvirtConnection.take(virStoragePoolGetXMLDesc(pool, 0))
+        return unsafe LibvirtConnection.consumeString(virStoragePoolGetXMLDesc(pool, 0))
     }
 
     /// The corresponding C function is `virDomainHasManagedSaveImage`.
@@ -148,7 +150,7 @@ extension LibvirtConnection {
         var reply: String?
         try unsafe call(uuid, attempt) { domain in
             var answer: UnsafeMutablePointer<CChar>?
-            defer { reply = unsafe LibvirtConnection.take(answer) }
+            defer { reply = unsafe LibvirtConnection.consumeString(answer) }
             return unsafe virDomainQemuMonitorCommand(domain, command, &answer, 0)
         }
         return reply ?? ""
@@ -196,7 +198,7 @@ extension LibvirtConnection {
     }
 
     /// Copies and frees a text that libvirt has allocated.
-    static func take(_ text: UnsafeMutablePointer<CChar>?) -> String? {
+    static func consumeString(_ text: UnsafeMutablePointer<CChar>?) -> String? {
         defer { unsafe free(text) }
         return unsafe text.map { unsafe String(cString: $0) }
     }

@@ -49,7 +49,7 @@ extension LibvirtConnection {
         var texts: [String] = []
         for index in 0..<Int(count) {
             guard let pool = unsafe list[index] else { continue }
-            if let text = unsafe LibvirtConnection.take(virStoragePoolGetXMLDesc(pool, 0)) {
+            if let text = unsafe LibvirtConnection.consumeString(virStoragePoolGetXMLDesc(pool, 0)) {
                 texts.append(text)
             }
             unsafe virStoragePoolFree(pool)
@@ -68,7 +68,7 @@ extension LibvirtConnection {
             throw LibvirtError.last("look up a network filter")
         }
         defer { unsafe virNWFilterFree(filter) }
-        return unsafe LibvirtConnection.take(virNWFilterGetXMLDesc(filter, 0)) ?? ""
+        return unsafe LibvirtConnection.consumeString(virNWFilterGetXMLDesc(filter, 0)) ?? ""
     }
 
     /// What `virsh capabilities` shows: XML.
@@ -77,7 +77,7 @@ extension LibvirtConnection {
     package func capabilities() throws(LibvirtError) -> String {
         let connection = unsafe borrow()
         defer { unsafe giveBack(connection) }
-        guard let text = unsafe LibvirtConnection.take(virConnectGetCapabilities(connection)) else {
+        guard let text = unsafe LibvirtConnection.consumeString(virConnectGetCapabilities(connection)) else {
             throw LibvirtError.last("ask for capabilities")
         }
         return text
@@ -90,7 +90,7 @@ extension LibvirtConnection {
         let connection = unsafe borrow()
         defer { unsafe giveBack(connection) }
         let answer = unsafe virConnectGetDomainCapabilities(connection, nil, nil, nil, nil, 0)
-        guard let text = unsafe LibvirtConnection.take(answer) else {
+        guard let text = unsafe LibvirtConnection.consumeString(answer) else {
             throw LibvirtError.last("ask for domain capabilities")
         }
         return text

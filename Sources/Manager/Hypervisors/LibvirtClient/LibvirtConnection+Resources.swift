@@ -19,7 +19,7 @@ extension LibvirtConnection {
         var autostarts: Int32 = 0
         unsafe virNetworkGetAutostart(network, &autostarts)
         return unsafe NetworkState(
-            text: LibvirtConnection.take(virNetworkGetXMLDesc(network, 0)) ?? "",
+            text: LibvirtConnection.consumeString(virNetworkGetXMLDesc(network, 0)) ?? "",
             isActive: virNetworkIsActive(network) == 1,
             autostarts: autostarts == 1
         )
@@ -68,7 +68,7 @@ extension LibvirtConnection {
         guard let secret = unsafe found else { throw LibvirtError.last("look up a secret") }
         defer { unsafe virSecretFree(secret) }
         // Do not try to read a private secret, because libvirt would log each refusal.
-        let text = unsafe LibvirtConnection.take(virSecretGetXMLDesc(secret, 0))
+        let text = unsafe LibvirtConnection.consumeString(virSecretGetXMLDesc(secret, 0))
         guard text?.contains("private='yes'") != true else { return nil }
         var count = 0
         guard let bytes = unsafe virSecretGetValue(secret, &count, 0) else {

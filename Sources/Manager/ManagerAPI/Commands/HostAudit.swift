@@ -113,7 +113,7 @@ package struct HostAudit: Codable, Hashable, Sendable {
 
 extension HostAudit {
     /// Takes the worst delays from the daemon's figures.
-    package mutating func take(_ figures: FiguresReport, timing: TimingReport) {
+    package mutating func recordDelays(_ figures: FiguresReport, timing: TimingReport) {
         func longest(_ histogram: HistogramReport) -> Int? {
             histogram.counts.contains { $0 > 0 } ? Int(histogram.longestMicroseconds / 1000) : nil
         }

@@ -58,7 +58,7 @@ package struct VMReport: Codable, Sendable, Equatable {
     /// The settings that differ from their defaults, as `vm set` takes them.
     package var settings: [String: String]?
     /// Why the VM is not started without `vm start --force`.
-    package var doubt: String?
+    package var blockedReason: String?
     /// The VM migrates, or is about to.
     package var isMoving: Bool?
     /// The VM runs, and its readiness check has not passed yet.

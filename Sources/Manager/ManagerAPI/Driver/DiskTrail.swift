@@ -29,7 +29,7 @@ package struct DiskTrail: Codable, Hashable, Sendable {
     /// Follows a guest that writes `open`.
     ///
     /// A disk that is only plugged in or unplugged changes nothing that is known of the left ones.
-    package mutating func follow(open: Set<String>) {
+    package mutating func update(open: Set<String>) {
         guard open != Set(written) else { return }
         let closed = written.filter { !open.contains($0) }
         let opened = open.subtracting(written)

@@ -153,7 +153,7 @@ package protocol HypervisorDriver: AnyObject {
     func guardStarts(of uuids: Set<String>, disks: GuardedDisks)
 
     /// What has happened since the last call.
-    func takeNews() -> [StoreNews]
+    func consumeNews() -> [StoreNews]
 
     /// Watches the hypervisors of other hosts at these addresses, and no others.
     ///

@@ -12,7 +12,7 @@ package protocol MirrorDriver: AnyObject {
     func begin(_ action: MirrorAction, on mirror: DiskMirror)
 
     /// Nil while the action is under way.
-    func takeOutcome(of path: String) -> MirrorAction.Outcome?
+    func consumeOutcome(of path: String) -> MirrorAction.Outcome?
 }
 
 /// What a host does to its side of a mirror; each action may be repeated.

@@ -70,7 +70,7 @@ struct Debounced<Value: Equatable & Sendable>: Sendable {
     }
 
     /// Records the current value; returns the previous value when the new value takes effect.
-    mutating func take(_ present: Value, after span: TimeSpan, now: MonotonicInstant) -> Value? {
+    mutating func update(_ present: Value, after span: TimeSpan, now: MonotonicInstant) -> Value? {
         if present != candidate {
             candidate = present
             since = now

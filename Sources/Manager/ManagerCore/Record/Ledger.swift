@@ -73,7 +73,7 @@ package struct Ledger: Codable, Hashable, Sendable {
     ///
     /// The VM with the most outages loses its oldest, so that a VM in a crash loop erases no other VM's
     /// history.
-    mutating func note(_ outage: VMOutage, limit: Int, wallSeconds: Int64) -> [VMOutage] {
+    mutating func add(_ outage: VMOutage, limit: Int, wallSeconds: Int64) -> [VMOutage] {
         var all = outages.filter { wallSeconds - ($0.ended?.latest ?? wallSeconds) < VMOutage.keptSeconds }
         if let index = all.lastIndex(where: { $0.number == outage.number }) {
             all[index] = outage
@@ -96,7 +96,7 @@ package struct Ledger: Codable, Hashable, Sendable {
     /// Adds or replaces a failure.
     ///
     /// Beyond `limit`, the host with the most failures loses its oldest, if it has several.
-    mutating func note(_ failure: HostFailure, limit: Int) {
+    mutating func add(_ failure: HostFailure, limit: Int) {
         var all = (failures.filter { $0.number != failure.number } + [failure]).sorted {
             $0.number < $1.number
         }

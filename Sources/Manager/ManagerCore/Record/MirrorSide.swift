@@ -49,7 +49,7 @@ package struct MirrorSide: Codable, Hashable, Sendable {
     var isAttaching: Bool { !device.hasDisk && failure == nil }
 
     /// Takes a new state of the device; the former one held until `wallSeconds`.
-    mutating func follow(_ new: MirrorDevice, at wallSeconds: Int64?) {
+    mutating func update(_ new: MirrorDevice, at wallSeconds: Int64?) {
         equalAt = new.isInSync ? nil : device.isInSync ? wallSeconds : equalAt
         usedAt = new.isPrimary ? nil : device.isPrimary ? wallSeconds : usedAt
         if new.disk != device.disk { diskToken = nil }

@@ -112,7 +112,7 @@ package struct PoolRecord: Codable, Hashable, Sendable {
 
     /// Forgets a VM, and its definition when no other uses it.
     mutating func remove(_ name: String) {
-        if let vm = vm(name) { noteRelease(of: vm) }
+        if let vm = vm(name) { recordRelease(of: vm) }
         vms.removeAll { $0.name == name }
         replaceInRules(name, by: nil)
         dropUnusedDefinitions()
@@ -138,13 +138,13 @@ package struct PoolRecord: Codable, Hashable, Sendable {
                 vm.spec.memoryMiB = memory
             }
             vm.definitionHash = hash
-            vm.takeNeeds(of: new)
+            vm.applyNeeds(of: new)
         }
         dropUnusedDefinitions()
     }
 
     /// Takes the VMs of `other`, with some replaced, added, or removed by nil.
-    mutating func takeVMs(
+    mutating func replaceVMs(
         of other: PoolRecord?,
         replacing entries: [String: VMEntry?],
         adding texts: [String: String]
@@ -185,7 +185,7 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     }
 
     /// Gives an order its number.
-    mutating func takeOrderID() -> StartOrderID {
+    mutating func allocateOrderID() -> StartOrderID {
         let orderID = StartOrderID(epoch: version.epoch, number: nextOrderID)
         nextOrderID += 1
         return orderID

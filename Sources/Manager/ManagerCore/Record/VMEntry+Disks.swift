@@ -10,7 +10,7 @@ extension VMEntry {
     }
 
     /// Takes the needs of a new definition, from whatever source, and sets and ends the holds on its disks.
-    mutating func takeNeeds(of new: NewDefinition) {
+    mutating func applyNeeds(of new: NewDefinition) {
         var trail = (storage.trail ?? DiskTrail(needs)).newest(new.diskTrail)
         if let written = new.needs?.writtenDisks, !written.isSubset(of: needs?.writtenDisks ?? []) {
             let event = Hold.Event.newDisk(written: written)
@@ -50,7 +50,7 @@ extension VMEntry {
     }
 
     /// Notes that the guest has run on the recorded disks at this time, or has passed the checks of a start.
-    mutating func noteRunning(since wallSeconds: Int64) {
+    mutating func recordRunning(since wallSeconds: Int64) {
         storage.history = storage.history ?? DiskHistory()
         storage.history?.runningSince = wallSeconds
     }
@@ -77,7 +77,7 @@ extension NewDefinition {
         let last = former?.basedOn == vm.definitionHash ? former?.needs : vm.needs
         let isKnownToErr =
             live.needs?.writtenDisks == last?.writtenDisks && !trail.holds(booting: live.needs).isEmpty
-        if let open = live.emulatorDisks ?? (isKnownToErr ? nil : live.openDisks) { trail.follow(open: open) }
+        if let open = live.emulatorDisks ?? (isKnownToErr ? nil : live.openDisks) { trail.update(open: open) }
         guard live.text != recorded || trail != known else { return nil }
         self.init(text: live.text, basedOn: vm.definitionHash, needs: live.needs)
         if trail != known { diskTrail = trail }

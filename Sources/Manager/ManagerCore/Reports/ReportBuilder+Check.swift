@@ -13,7 +13,7 @@ extension ReportBuilder {
         }
         guard let record else { return report }
         var transaction = transaction(record)
-        transaction.followFirmware()
+        transaction.recordFirmware()
         let vms = transaction.record.vms.filter { name == nil || $0.name == name }
         let hosts = liveset.members.keys.sorted()
         let since = vms.compactMap(\.preconditions.checkedFrom).max() ?? .zero

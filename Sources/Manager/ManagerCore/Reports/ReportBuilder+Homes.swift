@@ -63,7 +63,7 @@ extension ReportBuilder {
                 var order = StartOrder(
                     host: host,
                     number: reports[host]?.number ?? 0,
-                    orderID: reports[host]?.guest(of: vm)?.orderID ?? record.takeOrderID(),
+                    orderID: reports[host]?.guest(of: vm)?.orderID ?? record.allocateOrderID(),
                     masterNumber: 0,
                     issued: record.version,
                     cause: .found,

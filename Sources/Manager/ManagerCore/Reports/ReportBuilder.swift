@@ -41,7 +41,7 @@ package struct ReportBuilder {
         report.isWantedOn = entry.desired.isOn
         report.uuid = entry.uuid
         report.policy = entry.spec.policy
-        report.doubt = entry.preconditions.holds.reason
+        report.blockedReason = entry.preconditions.holds.reason
         report.home = entry.ownership.home.map { name($0.host) }
         if let own = entry.ownership.home.flatMap({ reports[$0.host] }), let record,
             entry.awaitsHome(own, record.version)
@@ -175,7 +175,7 @@ package struct ReportBuilder {
         }
         input.budget = RecordBudget(bytes: .max)
         var followed = RecordTransaction(input)
-        followed.followDefinitions()
+        followed.syncDefinitions()
         return followed.record
     }
 

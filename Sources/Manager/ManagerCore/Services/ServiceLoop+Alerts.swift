@@ -10,8 +10,8 @@ extension ServiceLoop {
         let found = alerts.step(seen, liars: agents.hostsWithLiars, surveyed: surveyed).map(makeEvent)
         found.forEach(alertPort.show)
         owed.add(found, now: seen.now)
-        if alerts.speaks { owed.takeAll().forEach(send) }
-        alertPort.take(alerts.log.incidents, isSender: alerts.speaks && alerts.problems != nil)
+        if alerts.speaks { owed.consumeAll().forEach(send) }
+        alertPort.submit(alerts.log.incidents, isSender: alerts.speaks && alerts.problems != nil)
     }
 
     func announce(_ alert: PoolAlert) {
@@ -26,7 +26,7 @@ extension ServiceLoop {
     }
 
     /// Runs the hooks for new events of the daemon, skipping those from before the manager started.
-    func followDaemonEvents() {
+    func runHooksForDaemonEvents() {
         guard let report = try? daemon.events(since: nextEvent ?? .max / 2) else { return }
         guard let next = nextEvent else { return nextEvent = report.next }
         // A restarted daemon resets its count.

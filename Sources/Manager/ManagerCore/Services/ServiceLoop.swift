@@ -101,8 +101,8 @@ package final class ServiceLoop {
 
     /// One turn; returns when the next is due unless the waker is called before.
     package func turn() -> MonotonicInstant {
-        for result in work.takeResults() { take(result) }
-        for plan in shared.takeRearmingPlans() {
+        for result in work.consumeResults() { handle(result) }
+        for plan in shared.consumeRearmingPlans() {
             rearming.plan = plan
             lookedAt = .distantPast
             // Forget what was saved, because the control socket writes this file too.
@@ -165,7 +165,7 @@ package final class ServiceLoop {
         duty.step(seen, into: &orders)
         systemDisk.step(now: seen.now, into: &orders)
         rearming.step(seen, into: &orders)
-        if seen.status != nil { followDaemonEvents() }
+        if seen.status != nil { runHooksForDaemonEvents() }
     }
 
     /// The faults of this host that its peers cannot see.
@@ -176,7 +176,7 @@ package final class ServiceLoop {
         return found.filter(\.severity.reducesProtection).ranked
     }
 
-    private func take(_ result: ServiceJob.Result) {
+    private func handle(_ result: ServiceJob.Result) {
         switch result {
         case .agent(let id, let answer): step(.callEnded(id, answer))
         case .takeOver(let target, let error):

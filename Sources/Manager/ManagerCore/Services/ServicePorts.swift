@@ -30,7 +30,7 @@ package protocol WorkPort: AnyObject {
     /// Kills the program of an agent's call.
     func cancel(call id: Int)
     /// The results since the last call.
-    func takeResults() -> [ServiceJob.Result]
+    func consumeResults() -> [ServiceJob.Result]
 }
 
 /// Where events and incidents go.
@@ -46,7 +46,7 @@ package protocol AlertPort: AnyObject {
     func log(_ event: EventReport)
     func runHooks(for event: EventReport)
     /// Takes the present incidents for the receivers.
-    func take(_ incidents: [Incident], isSender: Bool)
+    func submit(_ incidents: [Incident], isSender: Bool)
 }
 
 /// What the service loop shares with the manager's loop and the control socket.
@@ -58,6 +58,6 @@ package protocol ServiceSharedPort: AnyObject {
     /// What the planner said of the pool last; nil before its first answer.
     var outlook: PoolOutlook? { get }
     /// What operators have planned since the last call; nil cancels a plan.
-    func takeRearmingPlans() -> [RearmingPlan?]
+    func consumeRearmingPlans() -> [RearmingPlan?]
     func publish(_ view: ServiceView)
 }

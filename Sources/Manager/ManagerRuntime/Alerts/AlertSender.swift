@@ -71,7 +71,7 @@ package final class AlertSender: Sendable {
     }
 
     /// Takes the present incidents; it does not block.
-    package func take(_ incidents: [Incident], isSender: Bool) {
+    package func submit(_ incidents: [Incident], isSender: Bool) {
         state.withLock { state in
             guard state.incidents != incidents || state.isSender != isSender else { return }
             state.incidents = incidents

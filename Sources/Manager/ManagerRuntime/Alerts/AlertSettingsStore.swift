@@ -28,7 +28,7 @@ package struct AlertSettingsStore {
     }
 
     /// Takes the settings of the newest record, which is nil while none is known; true if they have changed.
-    package mutating func follow(_ record: RecordSettings?) -> Bool {
+    package mutating func update(_ record: RecordSettings?) -> Bool {
         guard let record, record.alerts != text else { return false }
         text = record.alerts
         guard read(from: "the pool record") else { return false }

@@ -34,7 +34,7 @@ package final class DaemonClient: DaemonPort, ServiceDaemonPort {
         _ = try call(RejoinCommand())
     }
 
-    package func takeMastership(host: String, why: String) throws(DaemonFailure) {
+    package func claimMastership(host: String, why: String) throws(DaemonFailure) {
         _ = try call(MoveMasterCommand(host: host, by: "holdfast-manager (\(why))"))
     }
 

@@ -87,13 +87,13 @@ final class RecordSession: RecordDevice {
     }
 
     func write(_ bytes: [UInt8], at offset: Int) throws(RecordError) {
-        guard staleWrites?.noteWriteUnderWay() != false else { throw .unsettled }
+        guard staleWrites?.recordWriteUnderWay() != false else { throw .unsettled }
         let before = device.lateWrites.givenUpCount
         defer {
             if device.lateWrites.givenUpCount != before {
                 lateWrites.append((offset..<offset + bytes.count, BootClock().now() + device.lateWrites.wait))
             }
-            staleWrites?.noteWrites(mayLandUntil: lateWrites.map(\.end).max() ?? .distantPast)
+            staleWrites?.recordWrites(mayLandUntil: lateWrites.map(\.end).max() ?? .distantPast)
         }
         buffer.copy(bytes.span, to: 0)
         do throws(StatefileError) {

@@ -84,7 +84,7 @@ package final class RecordStore: RecordPort, Sendable {
     }
 
     /// What happened since the last call, in order.
-    package func takeEvents() -> [RecordEvent] {
+    package func consumeEvents() -> [RecordEvent] {
         jobs.withLock { jobs in
             defer { jobs.events = [] }
             return jobs.events

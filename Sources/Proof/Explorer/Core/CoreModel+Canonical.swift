@@ -92,12 +92,12 @@ extension CoreModel {
         names.nameOld(&state.voucherWrite)
         names.nameOld(&state.voucherLate)
         names.nameOld(&state.voucherSeen)
-        names.note(state.voucherDisk)
-        names.note(state.voucherSample)
-        names.note(state.voucherWrite)
-        names.note(state.voucherLate)
-        names.note(state.voucherSeen)
-        names.note(state.voucherNewest)
+        names.record(state.voucherDisk)
+        names.record(state.voucherSample)
+        names.record(state.voucherWrite)
+        names.record(state.voucherLate)
+        names.record(state.voucherSeen)
+        names.record(state.voucherNewest)
         names.nameNew(&state.voucherDisk)
         names.nameNew(&state.voucherSample)
         names.nameNew(&state.voucherWrite)
@@ -141,7 +141,7 @@ private struct ContentNames {
         if content.showsRemoval == 0 { content.rank = name(content.rank) }
     }
 
-    mutating func note(_ content: VoucherContent) {
+    mutating func record(_ content: VoucherContent) {
         if content.showsRemoval == 1 { newRanks |= 1 << content.rank }
     }
 

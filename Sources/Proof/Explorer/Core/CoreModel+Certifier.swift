@@ -48,7 +48,7 @@ extension CoreModel {
         var memory = memory(of: state)
         deciders.adopt(&memory, now: CoreModel.now)
         var after = state
-        take(memory, into: &after)
+        apply(memory, into: &after)
         add(.certifierAdopts, after)
         guard plan.certifierGrants, state.lease > 0 else { return }
         // The grant uses the newest heartbeat. An older one would only give a shorter lease.
@@ -67,7 +67,7 @@ extension CoreModel {
         var after = state
         if state.lastRead > UInt8(plan.storageTimeout), plan.countsGaps { memory.gapEndedAt = CoreModel.now }
         after.lastRead = 0
-        take(memory, into: &after)
+        apply(memory, into: &after)
         after.seen = state.sample
         after.voucherSeen = state.voucherSample
         if memory.voucherSlot.sequence == voucher.sequence { after.voucherNewest = state.voucherSample }
@@ -147,7 +147,7 @@ extension CoreModel {
         )
     }
 
-    private func take(_ memory: CertifierMemory, into state: inout CoreState) {
+    private func apply(_ memory: CertifierMemory, into state: inout CoreState) {
         state.seenAge = age(memory.victimSeenAt)
         state.voucherSeenAge = age(memory.voucherSeenAt)
         state.departure = memory.departure == .distantFuture ? 0 : 1 + age(memory.departure)

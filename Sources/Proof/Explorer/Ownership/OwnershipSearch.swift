@@ -10,7 +10,7 @@ extension OwnershipState {
             starts: [true, false].map {
                 ("it is \($0 ? "on" : "off")", Self(budget: actions, isRunning: $0))
             },
-            take: { $0.take($1, on: $2, mutation) },
+            take: { $0.perform($1, on: $2, mutation) },
             violation: \.violation
         )
     }

@@ -15,7 +15,7 @@ enum OwnershipStep: CaseIterable {
 
 extension OwnershipState {
     /// Returns false if the step is not possible now.
-    mutating func take(_ step: OwnershipStep, on host: Int, _ mutation: Mutation) -> Bool {
+    mutating func perform(_ step: OwnershipStep, on host: Int, _ mutation: Mutation) -> Bool {
         guard hosts[host].isOn != (step == .powerOn) else { return false }
         // Skip host 2 while it is identical to host 1, because both have the same futures.
         if host == 2, record.newestNumber == 0, record.orderToken == Record().orderToken,

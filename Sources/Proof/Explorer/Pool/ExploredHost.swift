@@ -93,7 +93,7 @@ extension ExploredHost: StateCodable {
         coder.code(&resetsAt, blank: .distantPast)
         coder.code(&watchdog)
         coder.code(&run)
-        if let round { coder.takeOut(round) }
+        if let round { coder.encode(round) }
         coder.code(&isOpen)
         coder.code(&lease)
         coder.code(&gateUntil)

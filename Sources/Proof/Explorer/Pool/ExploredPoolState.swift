@@ -63,18 +63,18 @@ extension ExploredPoolState {
     /// Encodes the state, except the time and `ballots`.
     ///
     /// Hashes are relative to the time, and `ballots` follows from `subBlocks`.
-    func takeOut(into coder: inout StateCoder) {
-        for host in hosts { coder.takeOut(host) }
-        for slot in slots { coder.takeOut(slot) }
-        for record in subBlocks { coder.takeOut(record) }
-        coder.takeOut(UInt64(lateWrites.count))
-        for write in lateWrites { coder.takeOut(write) }
-        coder.takeOut(UInt64(mails.count))
-        for mail in mails { coder.takeOut(mail) }
-        coder.takeOut(cutLinks)
-        coder.takeOut(slowLinks)
-        for view in views { coder.takeOut(view) }
-        coder.takeOut(published)
-        coder.takeOut(stopped)
+    func encode(into coder: inout StateCoder) {
+        for host in hosts { coder.encode(host) }
+        for slot in slots { coder.encode(slot) }
+        for record in subBlocks { coder.encode(record) }
+        coder.encode(UInt64(lateWrites.count))
+        for write in lateWrites { coder.encode(write) }
+        coder.encode(UInt64(mails.count))
+        for mail in mails { coder.encode(mail) }
+        coder.encode(cutLinks)
+        coder.encode(slowLinks)
+        for view in views { coder.encode(view) }
+        coder.encode(published)
+        coder.encode(stopped)
     }
 }

@@ -51,31 +51,31 @@ struct LateWrite: Sendable {
 
 extension Mail: StateCodable {
     mutating func code(in coder: inout StateCoder) {
-        coder.takeOut(letter.heartbeat)
-        coder.takeOut(to)
-        coder.takeOut(arrivesAt)
+        coder.encode(letter.heartbeat)
+        coder.encode(to)
+        coder.encode(arrivesAt)
     }
 }
 
 extension RoundUnderWay: StateCodable {
     mutating func code(in coder: inout StateCoder) {
-        coder.takeOut(order.request)
-        coder.takeOut(order.issuedAt)
+        coder.encode(order.request)
+        coder.encode(order.issuedAt)
         coder.code(&written)
         guard let sight else { return }
-        coder.takeOut(sight.readIssuedAt)
-        coder.takeOut(sight.succeeded ? 1 : 0)
-        for slot in sight.slots { coder.takeOut(slot) }
-        for ballot in sight.ballots { coder.takeOut(ballot) }
-        coder.takeOut(sight.endsAt)
+        coder.encode(sight.readIssuedAt)
+        coder.encode(sight.succeeded ? 1 : 0)
+        for slot in sight.slots { coder.encode(slot) }
+        for ballot in sight.ballots { coder.encode(ballot) }
+        coder.encode(sight.endsAt)
     }
 }
 
 extension LateWrite: StateCodable {
     mutating func code(in coder: inout StateCoder) {
-        coder.takeOut(order.request)
-        coder.takeOut(host)
-        coder.takeOut(run)
-        coder.takeOut(landsAt)
+        coder.encode(order.request)
+        coder.encode(host)
+        coder.encode(run)
+        coder.encode(landsAt)
     }
 }

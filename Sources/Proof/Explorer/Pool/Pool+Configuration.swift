@@ -18,7 +18,7 @@ extension Pool {
     }
 
     /// The shell's part of one step.
-    func followConfiguration(_ row: Int) {
+    func applyConfiguration(_ row: Int) {
         let host = state.hosts[row]
         guard host.configuration != 0 else { return }
         if host.boot == 0, state.views.last?.configuration == 2 { boot(row) }

@@ -14,7 +14,7 @@ extension Pool {
         for row in state.hosts.indices { goOn(row) }
         strikePool()
         for row in state.hosts.indices { strikeHost(row) }
-        for row in state.hosts.indices { followConfiguration(row) }
+        for row in state.hosts.indices { applyConfiguration(row) }
         for row in state.hosts.indices
         where plansRestarts && state.hosts[row].thinks
             && runs[row]?.engine.status(now: now).mayRestart == true
@@ -92,12 +92,12 @@ extension Pool {
         while !answers.isEmpty, runs[row] === run {
             let answer = answers.removeFirst()
             orders[row].removeAll()
-            take(answer, &run.engine, &orders[row])
+            apply(answer, &run.engine, &orders[row])
             answers += carryOut(row)
         }
     }
 
-    private func take(_ answer: Answer, _ engine: inout Engine, _ orders: inout Orders) {
+    private func apply(_ answer: Answer, _ engine: inout Engine, _ orders: inout Orders) {
         switch answer {
         case .persisted(let record, let succeeded):
             engine.incarnationPersisted(record, succeeded: succeeded, now: now, into: &orders)

@@ -154,11 +154,11 @@ final class Pool {
         for (row, run) in runs.enumerated() {
             guard let run else { continue }
             words.turn(to: HostIndex(row))
-            words.takeOut(run.birth.startedAt)
-            words.takeOut(run.birth.start)
+            words.encode(run.birth.startedAt)
+            words.encode(run.birth.start)
             run.engine.code(in: &words)
         }
-        state.takeOut(into: &words)
+        state.encode(into: &words)
         words.endHashing()
         return words.hash
     }

@@ -76,12 +76,12 @@ struct PoolSearch {
                 continue
             }
             pool.restore(trail[top].image)
-            let way = take(trail[top].script)
+            let way = runStep(trail[top].script)
             if pool.violation == nil, isNews(left: way.budget) {
                 if way.budget > 0 {
                     trail.append(Node(image: pool.image(), script: Script(budget: way.budget), arrival: way))
                 } else {
-                    follow()
+                    descend()
                 }
             }
             if pool.violation != nil {
@@ -101,10 +101,10 @@ struct PoolSearch {
     }
 
     /// Follows the only remaining branch to a known state, once the deviation budget is used up.
-    private mutating func follow() {
+    private mutating func descend() {
         repeat {
             beyond += 1
-            _ = take(Script(budget: 0))
+            _ = runStep(Script(budget: 0))
             if beyond > 1000 { pool.broken("LIVE-1", "the pool does not come to rest") }
             guard pool.violation == nil else { return }
         } while isNews(left: 0)
@@ -112,7 +112,7 @@ struct PoolSearch {
     }
 
     /// Runs one step and returns the script with all answers.
-    private mutating func take(_ script: Script) -> Script {
+    private mutating func runStep(_ script: Script) -> Script {
         var script = script
         pool.advance(&script)
         report.transitions += 1

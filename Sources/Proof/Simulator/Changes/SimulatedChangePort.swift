@@ -93,7 +93,7 @@ final class SimulatedChangePort: ChangePort {
     /// Runs one turn of the loop, and returns when the next is due.
     func turn() -> MonotonicInstant {
         wantsRestart = false
-        if let status = status() { memory.note(status, rows: inUse.rowsUsed) }
+        if let status = status() { memory.record(status, rows: inUse.rowsUsed) }
         guard memory.pending(for: inUse) == nil else {
             pursueOrder()
             return host.now + .milliseconds(200)
@@ -112,7 +112,7 @@ final class SimulatedChangePort: ChangePort {
     }
 
     /// Like the daemon's bridge, applies a stored decision before anybody else hears of its view.
-    func follow(_ status: EngineStatus) {
+    func sync(_ status: EngineStatus) {
         if let next = proposals[status.newestConfiguration], !next.vacant.contains(host.index) {
             _ = apply(next)
         }
@@ -178,7 +178,7 @@ final class SimulatedChangePort: ChangePort {
         world.knock(at: world.all.without(host.index).subtracting(world.fabric.unreachable(from: host.index)))
     }
 
-    func takeKnock() -> Bool {
+    func consumeKnock() -> Bool {
         defer { hasKnock = false }
         return hasKnock
     }

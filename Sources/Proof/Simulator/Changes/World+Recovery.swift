@@ -182,7 +182,7 @@ extension SimulatedChangePort {
             host.daemonRuns || isWaiting
         else { return nil }
         let status = status()
-        if let status { memory.note(status, rows: inUse.rowsUsed) }
+        if let status { memory.record(status, rows: inUse.rowsUsed) }
         if order.step >= .abandon, order.count > inUse.recoveryCount, !host.persistsFail {
             (memory.order, host.selfFencesInRow) = (order, 0)
         }

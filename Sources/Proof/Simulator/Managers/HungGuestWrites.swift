@@ -37,7 +37,7 @@ struct HungGuestWrites {
     }
 
     /// The ends whose writes have arrived.
-    mutating func takeProved() -> [GuestEnd] {
+    mutating func consumeProved() -> [GuestEnd] {
         guard !held.isEmpty else { return [] }
         let proved = held.filter { places[$0.vm] == nil }
         held = held.filter { places[$0.vm] != nil }

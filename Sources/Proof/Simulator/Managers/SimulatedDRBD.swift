@@ -74,7 +74,7 @@ final class SimulatedDRBD: MirrorDriver {
         if action != .connect { world.wakeManagers() }
     }
 
-    func takeOutcome(of path: String) -> MirrorAction.Outcome? {
+    func consumeOutcome(of path: String) -> MirrorAction.Outcome? {
         guard let action = actions.removeValue(forKey: path), let side = side(path) else {
             return .failed("no volume")
         }

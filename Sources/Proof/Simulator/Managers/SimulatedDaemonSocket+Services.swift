@@ -15,7 +15,7 @@ extension SimulatedDaemonSocket: ServiceDaemonPort {
         let (engine, names) = (try answeringRun().engineLoop.status(), world.hostNames)
         var status = StatusReport()
         status.host = names[engine.own.row]
-        status.take(engine, hosts: names, now: host.now)
+        status.fill(engine, hosts: names, now: host.now)
         if host.settings.pathMayRepeatWrites { status.addRemovalWaits(engine.timing) }
         status.timing = TimingReport(engine.timing, choice: "", largestD: nil)
         status.statefile.isLive = engine.isStorageLive

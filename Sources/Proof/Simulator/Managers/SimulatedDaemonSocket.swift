@@ -33,9 +33,9 @@ final class SimulatedDaemonSocket: DaemonPort {
         }
         let run = try answeringRun()
         let status = run.engineLoop.status()
-        host.changes?.follow(status)
+        host.changes?.sync(status)
         var report = LivesetReport(status, hosts: world.hostNames(on: host), isFencing: run.isFencing)
-        report.take(run.round.statistics.beats)
+        report.fill(run.round.statistics.beats)
         report.losses = LossReport.all(
             run.engineLoop.currentStatistics().figures,
             status,
@@ -56,7 +56,7 @@ final class SimulatedDaemonSocket: DaemonPort {
         run.guestLedger.managerReported(running: guests.running)
         run.hasHeardManager = true
         if host.gate != nil {
-            run.guestLedger.take(guests.passage)
+            run.guestLedger.setPassage(guests.passage)
             world.showGate(of: host)
         }
         if !world.mirrors.isEmpty {
@@ -103,7 +103,7 @@ final class SimulatedDaemonSocket: DaemonPort {
         guard world.request(.leave, of: host) == .accepted else { throw DaemonFailure("the daemon refuses") }
     }
 
-    func takeMastership(host name: String, why: String) {
+    func claimMastership(host name: String, why: String) {
         _ = world.request(.moveMaster(host.index), of: host)
     }
     func fence(hasLostDisk: Bool) {

@@ -102,5 +102,5 @@ extension SimulatedHypervisor {
         host.libvirt.guarded = uuids.union(disks.all.map(\.key.name))
     }
 
-    func takeNews() -> [StoreNews] { exchange(&news, with: []) }
+    func consumeNews() -> [StoreNews] { exchange(&news, with: []) }
 }

@@ -89,7 +89,7 @@ final class SimulatedHypervisor: HypervisorDriver {
 
     func ended() -> [GuestEnd] {
         defer { ends = [] }
-        return ends + hung.takeProved()
+        return ends + hung.consumeProved()
     }
 
     func failedMigrations() -> [FailedMigration] {
@@ -291,7 +291,7 @@ final class SimulatedHypervisor: HypervisorDriver {
             }
         }
         if guest.state != .incoming { host.guests &= ~(1 << UInt64(domain.vm)) }
-        world.followOutages(
+        world.trackOutages(
             isWithHost || host.run?.isFencing == true ? .hostFailed : cause == .crashed ? .crashed : nil
         )
         // A disarmed host starts no guest, so it is harmless once its last one has ended.

@@ -57,7 +57,7 @@ final class SimulatedOperator: OperatorPort {
 
     var services: ServiceView { servicePorts?.published ?? ServiceView() }
 
-    func takeWakeUp() -> Set<Int>? { host.wakeUp.take() }
+    func consumeWakeUp() -> Set<Int>? { host.wakeUp.take() }
 
     func settle(_ answer: HostAnswer) {
         if let (call, definition, askedAt) = hooked.removeValue(forKey: answer.id) {
@@ -148,7 +148,9 @@ final class SimulatedOperator: OperatorPort {
             && liveset.members.keys.allSatisfy { core.payloads[$0]?.report.epoch == liveset.epoch }
     }
 
-    func takeInbox(most count: Int) -> [HostRequest] { handStarts() + protection() + requests(most: count) }
+    func consumeInbox(most count: Int) -> [HostRequest] {
+        handStarts() + protection() + requests(most: count)
+    }
 
     private func requests(most count: Int) -> [HostRequest] {
         guard host.isActing, unanswered == 0, let record else { return [] }

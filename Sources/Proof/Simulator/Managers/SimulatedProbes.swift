@@ -53,7 +53,7 @@ extension World {
         } else {
             hosts[row].hypervisor?.hungServers.remove(vmNames[vm])
         }
-        followOutages(.diskLost)
+        trackOutages(.diskLost)
         wakeManagers()
     }
 

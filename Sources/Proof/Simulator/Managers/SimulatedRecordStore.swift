@@ -65,7 +65,7 @@ final class SimulatedRecordStore: RecordPort {
         return true
     }
 
-    func takeEvents() -> [RecordEvent] {
+    func consumeEvents() -> [RecordEvent] {
         defer { events = [] }
         return events
     }

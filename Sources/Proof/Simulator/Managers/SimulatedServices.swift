@@ -61,7 +61,7 @@ final class SimulatedServices: WorkPort, AlertPort, ServiceSharedPort {
 
     func cancel(call id: Int) { jobs.removeAll { $0.callID == id } }
 
-    func takeResults() -> [ServiceJob.Result] {
+    func consumeResults() -> [ServiceJob.Result] {
         let ended = jobs.filter { $0.endsAt <= world.time }
         jobs.removeAll { $0.endsAt <= world.time }
         return ended.map { $0.end() }
@@ -71,13 +71,13 @@ final class SimulatedServices: WorkPort, AlertPort, ServiceSharedPort {
 
     func log(_ event: EventReport) {
         world.fencing.alerts.append((event.name, event.fields["SUBJECT"] ?? ""))
-        world.noteManager(of: host, event.sentence)
+        world.logManager(of: host, event.sentence)
     }
 
     // A simulated host has no history, no hooks and no receivers.
     func show(_ event: EventReport) {}
     func runHooks(for event: EventReport) {}
-    func take(_ incidents: [Incident], isSender: Bool) {}
+    func submit(_ incidents: [Incident], isSender: Bool) {}
 
     // MARK: Shared state
 
@@ -88,7 +88,7 @@ final class SimulatedServices: WorkPort, AlertPort, ServiceSharedPort {
         return view
     }
 
-    func takeRearmingPlans() -> [RearmingPlan?] { [] }
+    func consumeRearmingPlans() -> [RearmingPlan?] { [] }
 
     func publish(_ view: ServiceView) {
         if view.facts != published.facts || view.answers != published.answers { world.wakeManagers() }

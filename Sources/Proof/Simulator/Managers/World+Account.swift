@@ -56,7 +56,7 @@ extension World {
     // MARK: History
 
     /// Notes the VMs that have just stopped working, for `cause`, or have begun to; nil is a wanted stop.
-    func followOutages(_ cause: VMOutage.Cause?) {
+    func trackOutages(_ cause: VMOutage.Cause?) {
         for (index, name) in vmNames.enumerated() {
             let bit = UInt64(1) << UInt64(index)
             let place = hosts.first {
@@ -114,7 +114,7 @@ extension World {
     }
 
     /// Notes the stalls that have had the time and a way to reach the record.
-    func noteReportableStalls(on host: SimulatedHost) {
+    func recordReportableStalls(on host: SimulatedHost) {
         for (index, outage) in account.outages.enumerated()
         where outage.host === host && !outage.wasReportable && (12...20).contains(seconds - outage.ended) {
             account.outages[index].wasReportable =

@@ -92,7 +92,7 @@ extension World {
     }
 
     /// Notes what a write has told the pool.
-    func noteReported(_ payload: RecordPayload, by host: SimulatedHost) {
+    func recordReported(_ payload: RecordPayload, by host: SimulatedHost) {
         guard let report = payload.report.hypervisor, truth.byName.values.contains(where: \.isTouched) else {
             return
         }

@@ -27,13 +27,13 @@ extension World {
     private var noticeTime: Int64 { (ManagerReport.silence + .seconds(15)).nanoseconds }
 
     func checkHeadline(on host: SimulatedHost) {
-        if time - outages.checkedAt >= 1_000_000_000 { noteOutages() }
+        if time - outages.checkedAt >= 1_000_000_000 { recordOutages() }
         guard lastingOutage != nil, host.phase == .member,
             time - outages.judgedAt[host.place, default: 0] > 1_000_000_000
         else { return }
         outages.judgedAt[host.place] = time
         // An outage may have ended since the last look.
-        noteOutages()
+        recordOutages()
         guard let outage = lastingOutage, conditions(on: host)?.isProtected == true else { return }
         broken("HEADLINE", "\(host.index) says \"Protected\", although \(outage)")
     }
@@ -70,7 +70,7 @@ extension World {
         return status.conditions(with: builder.vmConditions + pool)
     }
 
-    private func noteOutages() {
+    private func recordOutages() {
         // Without a manager's turn nothing was watched, so nothing is known to have lasted.
         if time - outages.checkedAt > 10_000_000_000 {
             outages = OutageTimes(standbyChangedAt: outages.standbyChangedAt)

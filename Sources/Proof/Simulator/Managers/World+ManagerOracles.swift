@@ -61,10 +61,10 @@ extension World {
         host.guests |= bit
         vmRuns[domain.vm] += 1
         outages.down[domain.vm] = nil
-        followOutages(.diskLost)
+        trackOutages(.diskLost)
         checkForecast(of: domain.guest.name, on: host)
         passed.insert(.act1Started)
-        note(.guestStarted(guest: domain.vm), on: host)
+        addToTrace(.guestStarted(guest: domain.vm), on: host)
     }
 
     /// A VM never runs on two machines.
@@ -101,7 +101,7 @@ extension World {
         if !host.hasHadNumber {
             broken("REC-1", "a machine that never was \(host.index) writes its record area")
         }
-        noteReported(payload, by: host)
+        recordReported(payload, by: host)
         for result in payload.report.results where result.outcome != .notMigrated {
             // An order can also be reported as failed while its guest is still there.
             if !payload.report.runs(result.vm) { finishedOrders.insert(result.orderID) }

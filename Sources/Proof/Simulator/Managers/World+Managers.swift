@@ -47,7 +47,7 @@ final class ManagerRun {
         hypervisor.diskMoves = []
         hypervisor.standby = SimulatedChecks()
         store = SimulatedRecordStore(of: host, in: world)
-        let log = LoopLog { [unowned world, unowned host] _, text, _ in world.noteManager(of: host, text) }
+        let log = LoopLog { [unowned world, unowned host] _, text, _ in world.logManager(of: host, text) }
         services = world.hasServices ? ManagerRun.makeServices(of: host, in: world, log) : nil
         loop = ManagerLoop(
             settings: settings,
@@ -118,7 +118,7 @@ extension World {
         if hasServices { queue.schedule(.serviceTurn, at: time, host: host.place, run: host.managerRun) }
     }
 
-    func noteManager(of host: SimulatedHost, _ text: String) {
+    func logManager(of host: SimulatedHost, _ text: String) {
         if managerLog.count == 10_000 { managerLog.removeFirst(5000) }
         managerLog.append((now, hostNames[host.index.row], text))
     }
@@ -142,7 +142,7 @@ extension World {
         checkHeadline(on: host)
         checkProtection(on: host)
         checkForecast()
-        noteReportableStalls(on: host)
+        recordReportableStalls(on: host)
         if manager.loop.ownsRecordArea { manager.store.start() }
         scheduleManager(
             host,

@@ -58,14 +58,14 @@ enum Blank: Equatable, Sendable {
     /// Parses the blank from the front of `words` and consumes the words read, even on failure.
     func read(_ words: inout ArraySlice<Substring>) -> Field? {
         switch self {
-        case .host: return Blank.take(&words, HostNames.read).map(Field.host)
+        case .host: return Blank.parse(&words, HostNames.read).map(Field.host)
         case .hosts: return Blank.readHosts(&words).map(Field.hosts)
-        case .span: return Blank.take(&words, SpanText.read).map(Field.span)
+        case .span: return Blank.parse(&words, SpanText.read).map(Field.span)
         case .number(let least, let most):
-            return Blank.take(&words) { word in
+            return Blank.parse(&words) { word in
                 Blank.readNumber(word).flatMap { (least...most).contains($0) ? .number($0) : nil }
             }
-        case .ordinal: return Blank.take(&words, Blank.readOrdinal).map(Field.number)
+        case .ordinal: return Blank.parse(&words, Blank.readOrdinal).map(Field.number)
         case .chance: return Blank.readChance(&words).map(Field.number)
         case .choice(let phrases): return Blank.readChoice(&words, phrases).map(Field.phrase)
         case .period: return Blank.readPeriod(&words).map(Field.period)
@@ -73,7 +73,7 @@ enum Blank: Equatable, Sendable {
         }
     }
 
-    private static func take<Value>(
+    private static func parse<Value>(
         _ words: inout ArraySlice<Substring>,
         _ read: (Substring) -> Value?
     ) -> Value? {
@@ -101,7 +101,7 @@ enum Blank: Equatable, Sendable {
     /// Parses `lab1, lab2 and lab3` or `all`; commas are already removed.
     private static func readHosts(_ words: inout ArraySlice<Substring>) -> HostSet? {
         if skip("all", &words) { return HostNames.all }
-        guard let first = take(&words, HostNames.read) else { return nil }
+        guard let first = parse(&words, HostNames.read) else { return nil }
         var set = HostSet(first)
         while let next = words.first {
             if let host = HostNames.read(next) {
@@ -120,7 +120,7 @@ enum Blank: Equatable, Sendable {
     private static func readChance(_ words: inout ArraySlice<Substring>) -> UInt64? {
         if skip("never", &words) { return 0 }
         guard skip("one", &words), skip("in", &words) else { return nil }
-        guard let number = take(&words, readNumber), number > 0, number <= 1_000_000 else { return nil }
+        guard let number = parse(&words, readNumber), number > 0, number <= 1_000_000 else { return nil }
         return number
     }
 
@@ -138,23 +138,23 @@ enum Blank: Equatable, Sendable {
 
     private static func readPeriod(_ words: inout ArraySlice<Substring>) -> Period? {
         if words.isEmpty { return .ever }
-        if skip("by", &words) { return take(&words, SpanText.read).map(Period.by) }
-        if skip("before", &words) { return take(&words, SpanText.read).map(Period.before) }
-        if skip("after", &words) { return take(&words, SpanText.read).map(Period.after) }
-        guard skip("between", &words), let start = take(&words, SpanText.read), skip("and", &words),
-            let end = take(&words, SpanText.read), start <= end
+        if skip("by", &words) { return parse(&words, SpanText.read).map(Period.by) }
+        if skip("before", &words) { return parse(&words, SpanText.read).map(Period.before) }
+        if skip("after", &words) { return parse(&words, SpanText.read).map(Period.after) }
+        guard skip("between", &words), let start = parse(&words, SpanText.read), skip("and", &words),
+            let end = parse(&words, SpanText.read), start <= end
         else { return nil }
         return .between(start, end)
     }
 
     private static func readInstant(_ words: inout ArraySlice<Substring>) -> Instant? {
-        if skip("by", &words) { return take(&words, SpanText.read).map(Instant.by) }
+        if skip("by", &words) { return parse(&words, SpanText.read).map(Instant.by) }
         if skip("at", &words) {
             if skip("the", &words) { return skip("end", &words) ? .end : nil }
-            return take(&words, SpanText.read).map(Instant.by)
+            return parse(&words, SpanText.read).map(Instant.by)
         }
-        guard skip("from", &words), let start = take(&words, SpanText.read), skip("to", &words),
-            let end = take(&words, SpanText.read), start <= end
+        guard skip("from", &words), let start = parse(&words, SpanText.read), skip("to", &words),
+            let end = parse(&words, SpanText.read), start <= end
         else { return nil }
         return .throughout(start, end)
     }

@@ -62,15 +62,15 @@ package struct Chronicle: Sendable {
     package init() {}
 
     /// Processes new trace entries; call it often enough that the trace drops none unseen.
-    mutating func take(from world: World) {
+    mutating func process(from world: World) {
         let entries = world.trace.entries
         // The trace drops its oldest half at once when it is full.
         if entries.count < taken { taken -= Trace.limit / 2 }
-        for entry in entries[taken...] { take(entry) }
+        for entry in entries[taken...] { process(entry) }
         taken = entries.count
     }
 
-    private mutating func take(_ entry: TraceEntry) {
+    private mutating func process(_ entry: TraceEntry) {
         switch entry.what {
         case .viewAdopted(let newer, _, _, _, _):
             guard newer > epoch else { return }

@@ -111,7 +111,7 @@ struct Player {
 
     /// Updates the chronicle and records a broken promise.
     private mutating func keepsPromises() -> Bool {
-        result.chronicle.take(from: world)
+        result.chronicle.process(from: world)
         guard let violation = world.violation else { return true }
         let promise = violation.dropFirst().prefix { $0 != "]" }
         fail(String(promise), isPromise: true, violation)

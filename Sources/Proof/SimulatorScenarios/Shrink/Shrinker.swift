@@ -52,7 +52,7 @@ package struct Shrinker {
 
     /// Takes a candidate if it fails in the same way, with its own seed or another.
     @discardableResult
-    private mutating func take(_ candidate: Scenario, _ what: String) -> Bool {
+    private mutating func accept(_ candidate: Scenario, _ what: String) -> Bool {
         guard candidate != smallest else { return false }
         var candidate = candidate
         let seed = candidate.seed
@@ -88,7 +88,7 @@ package struct Shrinker {
         let end = candidate.end
         candidate.expectations = candidate.expectations.filter { $0.latest <= end }
         candidate.acts = candidate.acts.filter { $0.time <= end }
-        take(candidate, "nothing after the failure")
+        accept(candidate, "nothing after the failure")
         guard !failure.isPromise, !isAboutWholeness, case .after(let time) = smallest.ending else { return }
         let latest = smallest.expectations.map(\.latest).max() ?? .zero
         for part in [2, 3, 5, 9] {
@@ -96,7 +96,7 @@ package struct Shrinker {
             let end = max(latest, time - time / part)
             shorter.ending = .after(end)
             shorter.acts = shorter.acts.filter { $0.time <= end }
-            if take(shorter, "earlier end") { return }
+            if accept(shorter, "earlier end") { return }
         }
     }
 
@@ -125,7 +125,7 @@ package struct Shrinker {
                 candidate.acts = smallest.acts.indices.filter { !places.contains($0) }.map {
                     smallest.acts[$0]
                 }
-                if take(candidate, "\(places.count) acts dropped") { helped = true } else { start += bunch }
+                if accept(candidate, "\(places.count) acts dropped") { helped = true } else { start += bunch }
             }
             if bunch == 1, !helped { return }
             if !helped || bunch > droppable.count { bunch = max(1, bunch / 2) }
@@ -136,7 +136,7 @@ package struct Shrinker {
         var host = smallest.hosts - 1
         while host >= 0, smallest.hosts > 1, runs < limit {
             if let candidate = smallest.without(HostIndex(host)) {
-                take(candidate, "without \(HostNames.name(HostIndex(host)))")
+                accept(candidate, "without \(HostNames.name(HostIndex(host)))")
             }
             host -= 1
         }
@@ -148,7 +148,7 @@ package struct Shrinker {
             candidate.settings.remove(at: place)
             // Keep the setting if an act needs it.
             guard (try? Scenario(text: candidate.text, file: "smaller")) != nil else { continue }
-            take(candidate, "setting dropped")
+            accept(candidate, "setting dropped")
         }
     }
 
@@ -161,12 +161,12 @@ package struct Shrinker {
             if let act = smallest.acts[place].act.halved {
                 var candidate = smallest
                 candidate.acts[place].act = act
-                take(candidate, "shorter stop")
+                accept(candidate, "shorter stop")
             }
             if let fixed, place > fixed { continue }
             let wait = smallest.acts[place].time - (place == 0 ? .zero : smallest.acts[place - 1].time)
             for less in [wait, wait / 2, wait / 4] where less >= .milliseconds(100) {
-                if take(smallest.earlier(by: less, from: place), "shorter wait") { break }
+                if accept(smallest.earlier(by: less, from: place), "shorter wait") { break }
             }
         }
     }
@@ -177,7 +177,7 @@ package struct Shrinker {
             for place in candidate.acts.indices {
                 candidate.acts[place].time = candidate.acts[place].time.rounded(to: grain)
             }
-            if candidate.end >= candidate.acts.last?.time ?? .zero, take(candidate, "rounder times") {
+            if candidate.end >= candidate.acts.last?.time ?? .zero, accept(candidate, "rounder times") {
                 return
             }
         }

@@ -70,8 +70,8 @@ struct ScenarioParser {
             expectationLines.append(line)
         default:
             switch try understand(words, from: 0, LineSentences.all) {
-            case .hosts(let count): try take(hosts: count, words)
-            case .timing(let choice): try take(choice)
+            case .hosts(let count): try parse(hosts: count, words)
+            case .timing(let choice): try parse(choice)
             case .seed(let seed): scenario.seed = seed
             case .ending(let new):
                 if ending != nil { throw mistake("is the second end of the run", word: words.first, []) }
@@ -108,14 +108,14 @@ struct ScenarioParser {
         scenario.found = Scenario.Finding(broke: broke, time: time, traceHash: hash)
     }
 
-    private mutating func take(hosts count: Int, _ words: [Substring]) throws(ScenarioMistake) {
+    private mutating func parse(hosts count: Int, _ words: [Substring]) throws(ScenarioMistake) {
         if hosts != nil { throw mistake("was said before", word: words.first, []) }
         guard count > 0 else { throw mistake("are too few hosts", word: words.last, ["1 to 64"]) }
         hosts = count
         scenario.hosts = count
     }
 
-    private mutating func take(_ choice: TimingChoice) throws(ScenarioMistake) {
+    private mutating func parse(_ choice: TimingChoice) throws(ScenarioMistake) {
         do {
             try Timing(choice).check()
         } catch {

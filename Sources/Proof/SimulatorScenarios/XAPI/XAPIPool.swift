@@ -192,7 +192,7 @@ package final class XAPIPool {
         case .wait: break
         case .ask(let request): world.request(request, of: host)
         case .liveset where boots[host].seeksMaster:
-            follow(flaw == .showsRefusedLock ? status.view.master : rule.shownMaster, on: host)
+            sync(flaw == .showsRefusedLock ? status.view.master : rule.shownMaster, on: host)
         case .liveset:
             if let shown = boots[host].polls.answered(from: status.view, own: status.own) {
                 world.request(shown, of: host)
@@ -226,7 +226,7 @@ package final class XAPIPool {
         (believed[host], boots[host].isCoordinator) = (host, true)
     }
 
-    private func follow(_ master: HostIndex?, on host: Int) {
+    private func sync(_ master: HostIndex?, on host: Int) {
         boots[host].seeksMaster = false
         guard let master else {
             return (boots[host].script, boots[host].dueAt) = (.propose, world.now + .seconds(5))

@@ -20,11 +20,11 @@ package final class AreaNews: Sendable {
     package func announce() { isDue.store(true, ordering: .releasing) }
 
     /// The hosts that have announced a change since the last call.
-    package func take() -> HostSet { HostSet(bits: changed.exchange(0, ordering: .acquiringAndReleasing)) }
+    package func consume() -> HostSet { HostSet(bits: changed.exchange(0, ordering: .acquiringAndReleasing)) }
 
-    func takeDue() -> Bool { isDue.exchange(false, ordering: .acquiringAndReleasing) }
+    func consumeDue() -> Bool { isDue.exchange(false, ordering: .acquiringAndReleasing) }
 
-    func note(row: UInt64) {
+    func record(row: UInt64) {
         if changed.bitwiseOr(1 << row, ordering: .acquiringAndReleasing).oldValue == 0 { arrived() }
     }
 }

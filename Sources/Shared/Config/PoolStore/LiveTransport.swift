@@ -84,8 +84,8 @@ package struct LiveTransport: HeartbeatTransport, ~Copyable {
     ///
     /// The engine calls this in every turn.
     package mutating func receive(into bytes: inout MutableSpan<UInt8>) -> ReceivedDatagram? {
-        if let news = endpoints.news(since: &seen) { sockets.follow(news) }
-        if let areaNews, areaNews.takeDue() {
+        if let news = endpoints.news(since: &seen) { sockets.reconfigure(news) }
+        if let areaNews, areaNews.consumeDue() {
             Probe.news.write(UInt64(areaNews.own.row), to: &bytes, &authenticator)
             for peer in HostSet(first: HostIndex.limit).without(areaNews.own) {
                 for network in 0..<sockets.networkCount {
@@ -107,7 +107,7 @@ package struct LiveTransport: HeartbeatTransport, ~Copyable {
                 Probe.answer.write(number, to: &bytes, &authenticator)
                 sockets.reply(bytes.span.extracting(0..<Probe.byteCount), over: received.network)
                 knocked()
-            case (.news, let row)?: areaNews?.note(row: row)
+            case (.news, let row)?: areaNews?.record(row: row)
             default: return received
             }
         }

@@ -103,7 +103,7 @@ package final class RecoveryMailbox: Sendable {
     }
 
     /// Removes the newest question that has a message; empty if there is none.
-    package func take() -> [UInt8] {
+    package func consume() -> [UInt8] {
         let letter = letters.withLock { exchange(&$0.question, with: Letter()) }
         return (0..<letter.count).map { letter.bytes[$0] }
     }

@@ -54,7 +54,7 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
     /// Nil, because the lock covers a former process and the waiting time covers a former boot.
     package var pathOfFormerWrites: String? { nil }
     /// Does nothing, because only a waiting time bounds late writes here.
-    package mutating func takeOverAgain() {}
+    package mutating func resetTakeover() {}
 
     /// Opens the path if it is closed or has failed.
     package mutating func open(until deadline: MonotonicInstant) throws(StatefileError) -> Bool {
@@ -72,10 +72,10 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
             facts.logicalBlockBytes = opened.logicalBlockBytes
             facts.isDirect = opened.isDirect
             if driver == .drbd { opensPerAccess = true } else { file = consume opened }
-            figures.note(.active, at: clock.now())
+            figures.record(.active, at: clock.now())
             return true
         } catch {
-            figures.note(.failed, at: clock.now())
+            figures.record(.failed, at: clock.now())
             throw error
         }
     }
@@ -94,7 +94,7 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
     }
 
     /// Removes the file that this device created.
-    package mutating func takeBackWhatWasMade(until deadline: MonotonicInstant) {
+    package mutating func removeCreatedFiles(until deadline: MonotonicInstant) {
         close()
         if hasMadeFile { StatefileFile.remove(path) }
         hasMadeFile = false
@@ -116,7 +116,7 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
             fail()
             throw error
         }
-        figures.note(latency: clock.now() - start)
+        figures.record(latency: clock.now() - start)
     }
 
     package mutating func write(
@@ -140,7 +140,7 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
             fail()
             throw error
         }
-        figures.note(latency: clock.now() - start)
+        figures.record(latency: clock.now() - start)
     }
 
     /// Calls fdatasync, after which failed writes in the page cache are either on the medium or lost.
@@ -151,6 +151,6 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
 
     private mutating func fail() {
         hasFailed = true
-        figures.note(.failed, at: clock.now())
+        figures.record(.failed, at: clock.now())
     }
 }

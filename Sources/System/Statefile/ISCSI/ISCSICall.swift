@@ -39,7 +39,7 @@ final class ISCSICall {
     func failToBegin() { end = .broken }
 
     /// Consumes the outcome, so that it is reported once.
-    func takeEnd() -> End {
+    func consumeEnd() -> End {
         defer { if end != .waiting { end = .idle } }
         return end
     }

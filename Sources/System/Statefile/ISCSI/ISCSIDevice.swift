@@ -113,13 +113,13 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
         for portal in portals where !portal.isUnderWay { portal.close() }
     }
 
-    package mutating func takeOverAgain() {
+    package mutating func resetTakeover() {
         close()
         for portal in portals { portal.isTakenOver = false }
     }
 
     /// Only closes the device, because formatting does not create a logical unit.
-    package mutating func takeBackWhatWasMade(until deadline: MonotonicInstant) { close() }
+    package mutating func removeCreatedFiles(until deadline: MonotonicInstant) { close() }
 
     /// Continues session setup; a successful login settles the late writes of its portal.
     package mutating func settle(until deadline: MonotonicInstant) { serveOthers() }
@@ -180,9 +180,9 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
         guard let next = portals.indices.first(where: { $0 != avoided && portals[$0].isReady }) else {
             return false
         }
-        if let active { portals[active].note(isActive: false) }
+        if let active { portals[active].record(isActive: false) }
         active = next
-        portals[next].note(isActive: true)
+        portals[next].record(isActive: true)
         return true
     }
 
@@ -289,7 +289,7 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
             portal.startFlush(extent)
             guard try finish(step, portal, index, since: clock.now(), until: deadline) else { return false }
         }
-        portal.noteDone(since: begun)
+        portal.recordDone(since: begun)
         return true
     }
 
@@ -314,7 +314,7 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
             }
             turn(until: now < timeout ? timeout : deadline)
         }
-        switch portal.takeEnd() {
+        switch portal.consumeEnd() {
         case .good: return true
         case .check(let sense): return try judge(sense, step, portal)
         case .reserved: throw .transport(error(portal, .reserved))

@@ -140,8 +140,8 @@ final class PortalPath {
             watch(now, hasPolled: hasPolled)
         case .connecting, .loggingIn, .testing, .inquiring, .readingSerial, .readingNames, .readingCapacity,
             .readingModes, .readingLimits:
-            while let end = connection?.call.takeEnd(), end != .waiting, !isReady {
-                guard take(end, expected) else { return }
+            while let end = connection?.call.consumeEnd(), end != .waiting, !isReady {
+                guard handle(end, expected) else { return }
             }
             guard !isReady else { return }
             if isBroken { return failStep() }
@@ -168,7 +168,7 @@ final class PortalPath {
         unit = UnitFacts()
         isBroken = false
         connection = consume made
-        figures.note(.connecting, at: now)
+        figures.record(.connecting, at: now)
         enter(.connecting)
     }
 
@@ -191,12 +191,12 @@ final class PortalPath {
         case .ready:
             error = nil
             probedAt = clock.now()
-            figures.note(.standby, at: probedAt)
+            figures.record(.standby, at: probedAt)
         }
     }
 
     /// Handles the outcome of a step; false if the session was given up.
-    private func take(_ end: ISCSICall.End, _ expected: UnitIdentity?) -> Bool {
+    private func handle(_ end: ISCSICall.End, _ expected: UnitIdentity?) -> Bool {
         switch (step, end) {
         case (.connecting, .good): enter(.loggingIn)
         case (.loggingIn, .good):
@@ -213,23 +213,23 @@ final class PortalPath {
             guard acceptsType() else { return false }
             enter(.readingSerial)
         case (.readingSerial, .good):
-            unit.identity.takeSerial(answer)
+            unit.identity.parseSerial(answer)
             enter(.readingNames)
         case (.readingNames, .good):
-            unit.identity.takeDesignators(answer)
+            unit.identity.parseDesignators(answer)
             enter(.readingCapacity)
         // These pages are optional.
         case (.readingSerial, .check): enter(.readingNames)
         case (.readingNames, .check): enter(.readingCapacity)
         case (.readingCapacity, .good):
-            _ = unit.takeCapacity(answer)
+            _ = unit.parseCapacity(answer)
             enter(.readingModes)
         case (.readingModes, .good):
-            unit.takeModes(answer)
+            unit.parseModes(answer)
             enter(.readingLimits)
         case (.readingModes, .check): enter(.readingLimits)
         case (.readingLimits, .good), (.readingLimits, .check):
-            if end == .good { unit.takeLimits(answer) }
+            if end == .good { unit.parseLimits(answer) }
             return conclude(expected)
         default:
             failStep(end)
@@ -307,7 +307,7 @@ final class PortalPath {
             if connection?.call.isIdle == true { giveUp(.broken(.asking, words: words)) }
             return
         }
-        switch probe.takeEnd() {
+        switch probe.consumeEnd() {
         case .idle:
             guard !hasPolled, now >= probedAt + PortalPath.probeInterval, connection?.call.isBusy == false
             else { return }
@@ -319,7 +319,7 @@ final class PortalPath {
                 giveUp(.timedOut(.asking, after: span))
             }
         case .good:
-            figures.note(latency: now - probedAt)
+            figures.record(latency: now - probedAt)
         case .check(let sense):
             switch sense.verdict {
             case .again: break
@@ -337,7 +337,7 @@ final class PortalPath {
     var isBusy: Bool { connection?.call.isBusy == true && !isBroken }
 
     /// Consumes the outcome of the request.
-    func takeEnd() -> ISCSICall.End { connection?.call.takeEnd() ?? .broken }
+    func consumeEnd() -> ISCSICall.End { connection?.call.consumeEnd() ?? .broken }
 
     /// Starts a read into memory that must stay valid until the read ends or the session is given up.
     func startRead(_ extent: BlockExtent, into start: UnsafeMutableRawPointer) {
@@ -353,16 +353,16 @@ final class PortalPath {
     func startFlush(_ extent: BlockExtent) { connection?.startFlush(extent) }
 
     /// Records whether this portal carries the I/O.
-    func note(isActive: Bool) {
+    func record(isActive: Bool) {
         guard isReady else { return }
         let now = clock.now()
-        figures.note(isActive ? .active : .standby, at: now)
+        figures.record(isActive ? .active : .standby, at: now)
     }
 
     /// Records the latency of a completed I/O, which also counts as a probe.
-    func noteDone(since start: MonotonicInstant) {
+    func recordDone(since start: MonotonicInstant) {
         let now = clock.now()
-        figures.note(latency: now - start)
+        figures.record(latency: now - start)
         probedAt = now
     }
 
@@ -380,7 +380,7 @@ final class PortalPath {
         step = .none
         retryAt = now + pause
         connection = nil
-        figures.note(.failed, at: now)
+        figures.record(.failed, at: now)
     }
 
     /// Ends the session without an error.

@@ -17,7 +17,7 @@ struct UnitFacts: Equatable {
     }
 
     /// READ CAPACITY (16): SBC, *parameter data*.
-    mutating func takeCapacity(_ answer: [UInt8]) -> Bool {
+    mutating func parseCapacity(_ answer: [UInt8]) -> Bool {
         guard answer.count >= 12 else { return false }
         blockCount = UnitFacts.number(answer[0..<8]) &+ 1
         blockBytes = Int(UnitFacts.number(answer[8..<12]))
@@ -25,14 +25,14 @@ struct UnitFacts: Equatable {
     }
 
     /// MODE SENSE (6): the device-specific parameter of a disk.
-    mutating func takeModes(_ answer: [UInt8]) {
+    mutating func parseModes(_ answer: [UInt8]) {
         guard answer.count >= 4 else { return }
         isWriteProtected = answer[2] & 0x80 != 0
         hasFUA = answer[2] & 0x10 != 0
     }
 
     /// INQUIRY, page B0h, *block limits*.
-    mutating func takeLimits(_ answer: [UInt8]) {
+    mutating func parseLimits(_ answer: [UInt8]) {
         guard answer.count >= 12, blockBytes > 0 else { return }
         let blocks = UnitFacts.number(answer[8..<12])
         if blocks > 0 { transferLimitBytes = Int(clamping: blocks) * blockBytes }
@@ -52,7 +52,7 @@ struct UnitIdentity: Hashable {
     var isKnown: Bool { !names.isEmpty || !serial.isEmpty }
 
     /// INQUIRY, page 83h: SPC, *device identification*.
-    mutating func takeDesignators(_ answer: [UInt8]) {
+    mutating func parseDesignators(_ answer: [UInt8]) {
         guard answer.count >= 4, answer[1] == 0x83 else { return }
         var rest = answer.dropFirst(4)
         var found: [[UInt8]] = []
@@ -70,7 +70,7 @@ struct UnitIdentity: Hashable {
     }
 
     /// INQUIRY, page 80h: SPC, *unit serial number*.
-    mutating func takeSerial(_ answer: [UInt8]) {
+    mutating func parseSerial(_ answer: [UInt8]) {
         guard answer.count >= 4, answer[1] == 0x80 else { return }
         let length = Int(answer[2]) << 8 | Int(answer[3])
         serial = Array(answer.dropFirst(4).prefix(length))

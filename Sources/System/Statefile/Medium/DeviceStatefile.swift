@@ -94,13 +94,13 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
         guard isUsable else { return .failed }
         precondition(byteCount == codec.geometry.ballotBytes, "a ballot record fills its sub-block")
         report.begin(.writingBallot, at: clock.now())
-        guard staleWrites.noteWriteUnderWay() else { return .failed }
+        guard staleWrites.recordWriteUnderWay() else { return .failed }
         let before = device.lateWrites.givenUpCount
         defer {
             if device.lateWrites.givenUpCount != before {
                 latePlaces.add(subBlock, now: clock.now(), wait: device.lateWrites.wait)
             }
-            staleWrites.noteWrites(mayLandUntil: latePlaces.latestEnd)
+            staleWrites.recordWrites(mayLandUntil: latePlaces.latestEnd)
         }
         do throws(StatefileError) {
             try device.writeBallot(record, codec.geometry, owner: own, subBlock: subBlock, until: deadline)
@@ -163,14 +163,14 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
             report.update { $0.quarantine = obstacle }
             isQuarantineReported = isOver
         }
-        noteOpenPath(isQuarantineOver: isOver)
-        noteEndOfRound()
+        recordOpenPath(isQuarantineOver: isOver)
+        recordEndOfRound()
         return isOver
     }
 
     package mutating func restartQuarantine(now: MonotonicInstant) {
         staleWrites.restart(now: now)
-        device.takeOverAgain()
+        device.resetTakeover()
     }
 
     // MARK: opening
@@ -208,14 +208,14 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
     }
 
     /// Reports a path that blocks ballot writes again after the quarantine has ended.
-    private mutating func noteOpenPath(isQuarantineOver: Bool) {
+    private mutating func recordOpenPath(isQuarantineOver: Bool) {
         let path = isQuarantineOver ? device.pathOfFormerWrites : nil
         guard path != nil || isPathReported else { return }
         isPathReported = path != nil
         report.update { $0.openPath = path }
     }
 
-    private mutating func noteEndOfRound() {
+    private mutating func recordEndOfRound() {
         guard hadError, isUsable, !hasFailed else { return }
         hadError = false
         report.update { content in

@@ -39,10 +39,10 @@ package struct NFSAddress: Hashable, Sendable, CustomStringConvertible {
         guard path.count > 1 else { throw .noFolder(path) }
         self.init(server: server, path: path)
         guard halves.count > 1 else { return }
-        for option in halves[1].split(separator: "&") { try take(option) }
+        for option in halves[1].split(separator: "&") { try parse(option) }
     }
 
-    private mutating func take(_ option: Substring) throws(StatefileAddressError) {
+    private mutating func parse(_ option: Substring) throws(StatefileAddressError) {
         let parts = option.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
         let name = String(parts[0])
         let value = parts.count > 1 ? String(parts[1]) : ""

@@ -42,7 +42,7 @@ package final class PathFigures: Sendable {
     }
 
     /// Records the state; only the owning thread calls this.
-    package func note(_ state: State, at now: MonotonicInstant) {
+    package func record(_ state: State, at now: MonotonicInstant) {
         guard stateCode.load(ordering: .relaxed) != state.rawValue else { return }
         since.store(now.nanoseconds, ordering: .relaxed)
         stateCode.store(state.rawValue, ordering: .relaxed)
@@ -50,7 +50,7 @@ package final class PathFigures: Sendable {
     }
 
     /// Records a request's latency; only the owning thread calls this.
-    package func note(latency: TimeSpan) {
+    package func record(latency: TimeSpan) {
         last.store(latency.nanoseconds, ordering: .relaxed)
         if latency.nanoseconds > longest.load(ordering: .relaxed) {
             longest.store(latency.nanoseconds, ordering: .relaxed)

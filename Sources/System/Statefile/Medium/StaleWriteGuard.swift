@@ -85,7 +85,7 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
     /// Does not block.
     package mutating func isAlone(now: MonotonicInstant) -> Bool {
         guard lockedAt == nil else { return true }
-        if let error = takeLock(now: now) {
+        if let error = acquireLock(now: now) {
             obstacle = error.code == 11 ? .lockTaken(path: lockPath) : .noLockFile(error)
             return false
         }
@@ -113,7 +113,7 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
         case .sinceBoot(let wait), .untilTakenOver(let wait?): formerWritesEnd = now + wait
         case .untilTakenOver(nil), .untilBlocklisted: break
         }
-        noteWrites(mayLandUntil: formerWritesEnd)
+        recordWrites(mayLandUntil: formerWritesEnd)
     }
 
     private func findObstacle(now: MonotonicInstant, _ openPath: String?) -> Obstacle? {
@@ -138,10 +138,10 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
     ///
     /// If this returns false, the write must not start. Nothing is recorded unless a waiting time bounds late
     /// writes.
-    package func noteWriteUnderWay() -> Bool { leave(StaleWriteGuard.underWay) }
+    package func recordWriteUnderWay() -> Bool { leave(StaleWriteGuard.underWay) }
 
     /// Records that no write is in flight, and until when an abandoned one may still land.
-    package func noteWrites(mayLandUntil end: MonotonicInstant) { _ = leave(max(end.nanoseconds, 0)) }
+    package func recordWrites(mayLandUntil end: MonotonicInstant) { _ = leave(max(end.nanoseconds, 0)) }
 
     private func leave(_ word: Int64) -> Bool {
         guard case .sinceBoot(let wait) = bound, wait > .zero else { return true }
@@ -151,7 +151,7 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
         }
     }
 
-    private mutating func takeLock(now: MonotonicInstant) -> SystemError? {
+    private mutating func acquireLock(now: MonotonicInstant) -> SystemError? {
         do throws(SystemError) {
             let file = try Descriptor.open(lockPath, [.read, .write, .create], permissions: 0o600)
             try file.lock(path: lockPath)

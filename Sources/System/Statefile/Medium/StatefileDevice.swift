@@ -31,7 +31,7 @@ package protocol StatefileDevice: ~Copyable {
     mutating func open(until deadline: MonotonicInstant) throws(StatefileError) -> Bool
     mutating func close()
     /// Makes the next `open` end this host's other sessions again; `pathOfFormerWrites` shows what is left.
-    mutating func takeOverAgain()
+    mutating func resetTakeover()
     /// Reads `byteCount` bytes at `offsetBytes` to the start of `buffer`.
     mutating func read(
         offsetBytes: Int,
@@ -68,7 +68,7 @@ package protocol StatefileDevice: ~Copyable {
         until deadline: MonotonicInstant
     ) throws(StatefileError)
     /// Removes the files that a failed *format* created, and closes the device.
-    mutating func takeBackWhatWasMade(until deadline: MonotonicInstant)
+    mutating func removeCreatedFiles(until deadline: MonotonicInstant)
     /// Tries to make sure that no late write can land any more.
     mutating func settle(until deadline: MonotonicInstant)
     /// Throws if a daemon of this host could not write here.

@@ -56,7 +56,7 @@ package enum StatefileFormatter {
         do throws(StatefileError) {
             return try formatOpened(plan, on: &device, authenticator: &authenticator)
         } catch {
-            device.takeBackWhatWasMade(until: ToolTimeouts.deadline)
+            device.removeCreatedFiles(until: ToolTimeouts.deadline)
             throw error
         }
     }

@@ -29,7 +29,7 @@ extension NFSDevice {
         } catch {
             throw fail(error)
         }
-        note(since: start)
+        record(since: start)
     }
 
     private mutating func readBallots(
@@ -84,7 +84,7 @@ extension NFSDevice {
         } catch {
             throw fail(error)
         }
-        note(since: start)
+        record(since: start)
     }
 }
 

@@ -22,7 +22,7 @@ extension NFSDevice {
         } catch {
             throw fail(error)
         }
-        note(since: start)
+        record(since: start)
     }
 
     /// Writes to the server's medium.
@@ -42,7 +42,7 @@ extension NFSDevice {
         } catch {
             throw fail(error)
         }
-        note(since: start)
+        record(since: start)
     }
 
     // MARK: the main file

@@ -13,7 +13,7 @@ extension NFSDevice {
     ///
     /// The main file goes first, so that the rest cannot be mistaken for a statefile. Leftovers do not block
     /// the next *format*.
-    package mutating func takeBackWhatWasMade(until deadline: MonotonicInstant) {
+    package mutating func removeCreatedFiles(until deadline: MonotonicInstant) {
         defer { close() }
         guard !made.isEmpty else { return }
         do throws(NFSError) {

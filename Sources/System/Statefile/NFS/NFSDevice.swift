@@ -104,13 +104,13 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
         do throws(NFSError) {
             if isNew {
                 close()
-                figures.note(.connecting, at: clock.now())
+                figures.record(.connecting, at: clock.now())
                 let opening = NFSOpening(address: address, deadline: deadline, requestTimeout: requestTimeout)
                 session = try NFSSession.open(opening, &progress)
                 try findMain(deadline: deadline)
                 try findLayout(deadline: deadline)
                 try confirmOwnFile(deadline: deadline)
-                figures.note(.active, at: clock.now())
+                figures.record(.active, at: clock.now())
             }
             try startRunIfDue(deadline: deadline)
         } catch {
@@ -127,7 +127,7 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
         writer?.sessionEnded()
     }
 
-    package mutating func takeOverAgain() { writer?.giveUp("another machine had this host's name") }
+    package mutating func resetTakeover() { writer?.giveUp("another machine had this host's name") }
 
     /// Looks up the main file; an empty one, left by an interrupted *format*, counts as missing.
     private mutating func findMain(deadline: MonotonicInstant) throws(NFSError) {
@@ -235,7 +235,7 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
 
     /// Notes a failure of a request.
     func fail(_ error: NFSError) -> StatefileError {
-        figures.note(.failed, at: clock.now())
+        figures.record(.failed, at: clock.now())
         // The formatter recognises this error as a missing statefile.
         if case .refused(_, .lookingUp(NFSDevice.mainName), .noSuchName) = error {
             return .cannotOpen(
@@ -246,8 +246,8 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
     }
 
     /// Records a request's latency and marks the path as active.
-    func note(since start: MonotonicInstant) {
-        figures.note(.active, at: clock.now())
-        figures.note(latency: clock.now() - start)
+    func record(since start: MonotonicInstant) {
+        figures.record(.active, at: clock.now())
+        figures.record(latency: clock.now() - start)
     }
 }

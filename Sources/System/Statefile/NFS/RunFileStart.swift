@@ -120,7 +120,7 @@ struct RunFileStart<Content: RunFileContent>: Sendable {
         case .keeping:
             return read(older)
         case .reading(let left):
-            take(answer)
+            merge(answer)
             return read(left)
         case .making:
             phase = .renaming
@@ -133,7 +133,7 @@ struct RunFileStart<Content: RunFileContent>: Sendable {
             needsMerge = false
             return readAgain(older)
         case .readingAgain(let left):
-            if take(answer) { needsMerge = true }
+            if merge(answer) { needsMerge = true }
             return readAgain(left)
         case .merging:
             return remove(older)
@@ -189,7 +189,7 @@ struct RunFileStart<Content: RunFileContent>: Sendable {
 
     /// Merges a file's content, and returns whether it held anything newer.
     @discardableResult
-    private mutating func take(_ answer: Answer) -> Bool {
+    private mutating func merge(_ answer: Answer) -> Bool {
         guard case .content(let found) = answer, let found else { return false }
         guard newest != nil else {
             newest = found

@@ -130,7 +130,7 @@ final class RADOSClient {
     }
 
     /// Fetches the data of the last read.
-    func take(_ part: Range<Int>, into buffer: inout AlignedBuffer) throws(CephError) {
+    func fetch(_ part: Range<Int>, into buffer: inout AlignedBuffer) throws(CephError) {
         precondition(part.upperBound <= buffer.byteCount, "a read lies inside its buffer")
         // The part lies inside the buffer.
         let count = unsafe hf_pread(data.number, buffer.baseAddress + part.lowerBound, part.count, 0)

@@ -68,7 +68,7 @@ package struct RADOSDevice: FlatStatefileDevice, ~Copyable {
                 let request = createByteCount.map { ObjectRequest(.create, byteCount: $0) }
                 facts.byteCount = try client.ask(request ?? ObjectRequest(.open), until: deadline)
                 (isOpen, createByteCount) = (true, nil)
-                figures.note(.active, at: clock.now())
+                figures.record(.active, at: clock.now())
             }
             try advance(client, until: deadline)
         } catch {
@@ -91,7 +91,7 @@ package struct RADOSDevice: FlatStatefileDevice, ~Copyable {
     }
 
     private mutating func fail(_ error: CephError) -> StatefileError {
-        figures.note(.failed, at: clock.now())
+        figures.record(.failed, at: clock.now())
         if error.kind != .unreachable { isOpen = false }
         if client?.isSpent == true {
             hasLostWrite = lateWrites.mayLand
@@ -129,7 +129,7 @@ package struct RADOSDevice: FlatStatefileDevice, ~Copyable {
         if pathOfFormerWrites != nil { pathOfFormerWrites = obstacle }
     }
 
-    package mutating func takeOverAgain() {
+    package mutating func resetTakeover() {
         if writer != nil { (takeOver, pathOfFormerWrites) = (.wanted, Self.begun) }
     }
 
@@ -168,13 +168,13 @@ package struct RADOSDevice: FlatStatefileDevice, ~Copyable {
                 let part = Self.part(from: done, of: byteCount, at: offsetBytes)
                 let request = ObjectRequest(.read, offsetBytes: offsetBytes + done, byteCount: part.count)
                 try client.ask(request, until: deadline)
-                try client.take(part, into: &buffer)
+                try client.fetch(part, into: &buffer)
                 done = part.upperBound
             }
         } catch {
             throw fail(error)
         }
-        note(since: start)
+        record(since: start)
     }
 
     package mutating func write(
@@ -202,12 +202,12 @@ package struct RADOSDevice: FlatStatefileDevice, ~Copyable {
             if isIssued { givenUpCount &+= 1 }
             throw fail(error)
         }
-        note(since: start)
+        record(since: start)
     }
 
-    private func note(since start: MonotonicInstant) {
-        figures.note(.active, at: clock.now())
-        figures.note(latency: clock.now() - start)
+    private func record(since start: MonotonicInstant) {
+        figures.record(.active, at: clock.now())
+        figures.record(latency: clock.now() - start)
     }
 
     /// Throws unless the cephx user may write the statefile and blocklist a client.
@@ -218,7 +218,7 @@ package struct RADOSDevice: FlatStatefileDevice, ~Copyable {
         }
     }
 
-    package mutating func takeBackWhatWasMade(until deadline: MonotonicInstant) {
+    package mutating func removeCreatedFiles(until deadline: MonotonicInstant) {
         _ = try? client?.ask(ObjectRequest(.takeBack), until: deadline)
         close()
     }

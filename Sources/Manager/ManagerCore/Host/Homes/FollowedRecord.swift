@@ -43,9 +43,9 @@ final class FollowedRecord {
                 budget: RecordBudget(bytes: .max)
             )
             transaction.record.version = base.version
-            transaction.takeHomeChanges()
+            transaction.applyHomeChanges()
             claimed = transaction.record
-            transaction.followDefinitions()
+            transaction.syncDefinitions()
             record = transaction.record
         }
         vms = Dictionary(record.vms.map { ($0.uuid, $0) }) { first, _ in first }

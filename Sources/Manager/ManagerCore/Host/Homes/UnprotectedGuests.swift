@@ -22,7 +22,7 @@ struct UnprotectedGuests {
     }
 
     /// The UUIDs that this host must keep on its disk; nil for none.
-    mutating func note(_ domains: [String: KnownDomain], vms: [String: VMEntry], now: MonotonicInstant)
+    mutating func update(_ domains: [String: KnownDomain], vms: [String: VMEntry], now: MonotonicInstant)
         -> Set<String>?
     {
         stoppedAt = stoppedAt.mapValues { min($0, now) }.filter { now - $1 < Self.memory }

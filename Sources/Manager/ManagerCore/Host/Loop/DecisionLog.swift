@@ -3,7 +3,7 @@ import ManagerAPI
 
 extension LoopPart {
     /// Logs one decision of this host as master, with the figures behind it.
-    func note(_ change: RecordChange) {
+    func write(_ change: RecordChange) {
         switch change {
         case .order(let vm, let startOrder):
             var fields: LoopLog.Fields = [
@@ -98,7 +98,7 @@ extension LoopPart {
     }
 
     /// Logs what this host now does about the record.
-    func note(_ role: MasterRole) {
+    func write(_ role: MasterRole) {
         switch role {
         case .none: log.notice("this host does not act as master")
         case .surveying(let epoch, _):

@@ -28,7 +28,7 @@ final class DefinitionFollower: LoopPart {
     /// How long a first start waits for this host's checks; a dead file server can hang them.
     private static let inspectionLimit = TimeSpan.seconds(10)
     /// Brings `digest` and `hypervisor` up to date.
-    func followHypervisor(_ now: MonotonicInstant) {
+    func refreshHypervisor(_ now: MonotonicInstant) {
         settle(.hypervisor, driver.error)
         hypervisor.isDown = errors[.hypervisor] != nil
         hypervisor.migrationURI = settings.migrationURI
@@ -36,7 +36,7 @@ final class DefinitionFollower: LoopPart {
         guard let record = view.claimed ?? newestKnownRecord,
             let own = core?.orders.host ?? view.copy?.own
         else { return }
-        if digest.version != record.version { take(record, host: own) }
+        if digest.version != record.version { update(record, host: own) }
         hypervisor.hasRecalled = true
         var drifts = hypervisor.drifts.filter { $0.ownersBeat == nil }
         if !homes.isResting { (hypervisor.edits, drifts) = changes(from: record) }
@@ -51,8 +51,8 @@ final class DefinitionFollower: LoopPart {
             checking = nil
         }
         hypervisor.inspection = driver.inspection
-        if driver.hasInspectedAll { homes.noteAllInspected() }
-        followProcessors()
+        if driver.hasInspectedAll { homes.recordAllInspected() }
+        publishProcessors()
     }
 
     /// The statefile was formatted again.
@@ -96,7 +96,7 @@ final class DefinitionFollower: LoopPart {
         return drift.definition == nil && Set(drift.holds) == Set(known) ? nil : drift
     }
 
-    private func take(_ record: PoolRecord, host: Int) {
+    private func update(_ record: PoolRecord, host: Int) {
         digest = RecordDigest(record, host: host)
         let orderIDs = Set(digest.own.map(\.order.orderID))
         if let kept = view.copy?.record, kept.recoveries != record.recoveries { reportNewerTrails(in: kept) }
@@ -159,7 +159,7 @@ final class DefinitionFollower: LoopPart {
     }
 
     /// Tells the driver with which processors the guests of other hosts run.
-    private func followProcessors() {
+    private func publishProcessors() {
         guard let core, processorsNews != core.newsCount else { return }
         processorsNews = core.newsCount
         var processors: [String: String] = [:]

@@ -49,14 +49,14 @@ final class GuestController: LoopPart {
     }
 
     /// Records the ends of guests, and returns whether one of them looks like a crash.
-    func takeEnds() -> Bool {
+    func collectEnds() -> Bool {
         earlyEnds += driver.ended()
         guard core != nil else { return false }
         let hasCrash = earlyEnds.contains { $0.cause == .crashed }
         for end in earlyEnds {
             log.notice("'\(end.name)' \(end.text)", metadata: ["vm": end.name, "reason": "ended"])
             guard let orderID = end.orderID.flatMap({ StartOrderID($0) }) else { continue }
-            homes.noteEnd(end, of: orderID)
+            homes.recordEnd(end, of: orderID)
             let kill = supervisor.states[orderID]?.kill?.cause
             core?.ended(
                 end.name,
@@ -70,7 +70,7 @@ final class GuestController: LoopPart {
         }
         earlyEnds = []
         for failure in driver.failedMigrations() {
-            homes.note(.poolMigrationFailed, of: failure.uuid)
+            homes.apply(.poolMigrationFailed, of: failure.uuid)
             log.warning(
                 "'\(label(failure.uuid))' failed to migrate and keeps running here: \(failure.text)",
                 metadata: ["vm": label(failure.uuid), "reason": "move-failed"]
@@ -305,11 +305,11 @@ final class GuestController: LoopPart {
                 if !holds.isEmpty { core?.notMigrated(vm, .migrationHeld(holds: holds)) }
                 return
             }
-            homes.noteLossOfHistory(of: vm)
+            homes.recordLossOfHistory(of: vm)
         }
         do throws(HypervisorError) {
             try driver.migrateOut(vm, to: address)
-            homes.note(.poolMigrationBegan, of: vm)
+            homes.apply(.poolMigrationBegan, of: vm)
             follower.keepCopy()
             log.notice("'\(label(vm))' is migrating to \(name(host))", metadata: ["vm": label(vm)])
         } catch {
@@ -360,7 +360,7 @@ final class GuestController: LoopPart {
 
     func supervise(_ guests: [Guest], _ missing: MissingStorages, _ now: MonotonicInstant) {
         guard let liveset = view.liveset, liveset.isMember, liveset.poolState == .active else { return }
-        lasting.follow(core?.payloads ?? [:], hasStatefile: liveset.canReport(liveset.own), now: now)
+        lasting.update(core?.payloads ?? [:], hasStatefile: liveset.canReport(liveset.own), now: now)
         for guest in guests {
             guard let index = guest.orderID.flatMap({ digest.ownIndex[$0] }) else { continue }
             if missing.all.isEmpty, digest.healthy[index] == guest, hypervisor.drifts.isEmpty { continue }

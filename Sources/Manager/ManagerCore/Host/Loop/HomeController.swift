@@ -87,22 +87,22 @@ final class HomeController: LoopPart {
     /// Puts the changes that were made since `keepHomes` into the next report.
     func reportChanges() {
         guard decider.store.changes != report.changes else { return }
-        followRecord()
+        refreshRecord()
         reportClaims()
     }
 
-    func noteKnown(outsiders: Set<String>) { decider.store.known = outsiders }
+    func recordKnown(outsiders: Set<String>) { decider.store.known = outsiders }
 
     /// The driver has checked every VM of `followed`.
-    func noteAllInspected() { report.checkedChange = followed?.pending.last ?? 0 }
+    func recordAllInspected() { report.checkedChange = followed?.pending.last ?? 0 }
 
     /// A migration is about to remove the VM's snapshots and checkpoints here.
-    func noteLossOfHistory(of uuid: String) { decider.store.lacksHistory.insert(uuid) }
+    func recordLossOfHistory(of uuid: String) { decider.store.lacksHistory.insert(uuid) }
 
     // MARK: Definitions
 
     /// Brings `self.followed` up to date.
-    func followRecord() {
+    func refreshRecord() {
         if let basis, basis.changes.isEmpty, decider.store.changes.isEmpty, basis.news == core?.newsCount,
             basis.version == newestKnownVersion
         {
@@ -132,8 +132,8 @@ final class HomeController: LoopPart {
     ///
     /// `isQuiet` is as in `IdleMonitor`.
     func keepHomes(isQuiet: Bool, _ now: MonotonicInstant) {
-        followRecord()
-        driver.takeNews().forEach(take)
+        refreshRecord()
+        driver.consumeNews().forEach(handle)
         let guests = shared.runningGuests(driver.guests())
         let sources = driver.revision.map {
             Sources(
@@ -156,8 +156,8 @@ final class HomeController: LoopPart {
 
     /// Returns whether nothing is left to do, now or after some time.
     private func compare(_ guests: [RunningGuest], _ now: MonotonicInstant) -> Bool {
-        followClaims(guests, now)
-        followRecord()
+        reconcileClaims(guests, now)
+        refreshRecord()
         let moves = Swift.exchange(&self.moves, with: [:])
         defer { reportClaims() }
         guard let followed = self.followed, let own = core?.orders.host else { return false }
@@ -203,7 +203,7 @@ final class HomeController: LoopPart {
         }.sorted()
         report.unsettled = followed.ownVMs.filter { followed.vms[$0].map(isSettled) == false }.sorted()
         autostart(followed, domains)
-        followRecord()
+        refreshRecord()
         return chores.isEmpty && report.missing.isEmpty && self.decider.missingSince.isEmpty
             && sought.count == soughtSince.count && autostarts.isEmpty && awaitedReadings.isEmpty
             && !awaitsBeat(followed)
@@ -283,7 +283,7 @@ final class HomeController: LoopPart {
         return change
     }
 
-    private func take(_ news: StoreNews) {
+    private func handle(_ news: StoreNews) {
         switch news {
         case .notice(let text): log.notice(text)
         case .warning(let text): log.warning(text)
@@ -379,15 +379,15 @@ final class HomeController: LoopPart {
                 unprotected.fenceKilled(decider.store.unprotected ?? [], now: host.now())
             }
         }
-        if decider.store.boot == settings.boot { followUnprotected(followed, domains) }
+        if decider.store.boot == settings.boot { trackUnprotected(followed, domains) }
         autostarts = autostarts.filter {
             isOff && domains[$0]?.isRunning == false && !driver.startByHand($0)
         }
     }
 
-    private func followUnprotected(_ followed: FollowedRecord, _ domains: [String: KnownDomain]) {
+    private func trackUnprotected(_ followed: FollowedRecord, _ domains: [String: KnownDomain]) {
         let now = host.now()
-        decider.store.unprotected = unprotected.note(domains, vms: followed.vms, now: now)
+        decider.store.unprotected = unprotected.update(domains, vms: followed.vms, now: now)
         guard let own = core?.orders.host, let liveset = view.liveset, liveset.isMember else { return }
         func elsewhere() -> Set<String>? {
             guard unlistedHosts(since: now - AreaMonitor.lateness).allSatisfy({ liveset.members[$0] == nil })
@@ -440,7 +440,7 @@ final class HomeController: LoopPart {
             guard let recorded = record.definitions[vm.definitionHash] else { return nil }
             let live = isSettled(vm) ? presentDefinition(of: vm, recorded: recorded, former: former) : nil
             // Note a departure here: this guest has no order, so no drift would report that it may have left.
-            if live?.hasLeft == true { noteStrandedSource(of: vm.uuid) }
+            if live?.hasLeft == true { recordStrandedSource(of: vm.uuid) }
             if let live { return NewDefinition(live, of: vm, recorded: recorded, former: former) }
             return former?.basedOn == vm.definitionHash && former?.isNew(for: vm, in: record) == true
                 ? former : nil
@@ -493,16 +493,16 @@ final class HomeController: LoopPart {
         listsAfter[claim.uuid] = host.now()
     }
 
-    func note(_ event: Claim.Event, of uuid: String) { decider.store.claims.note(event, of: uuid) }
+    func apply(_ event: Claim.Event, of uuid: String) { decider.store.claims.apply(event, of: uuid) }
 
     /// As `Claim.destination`.
     func destination(of uuid: String) -> Int? { decider.store.claims[uuid]?.destination }
 
     /// The domain's last emulator here is gone, whatever the hypervisor's list says.
-    func noteEmulatorGone(of uuid: String) {
-        noteDeparture(of: uuid)
+    func recordEmulatorGone(of uuid: String) {
+        recordDeparture(of: uuid)
         if decider.store.claims[uuid]?.entry == .rival { decider.store.claims.end(uuid) }
-        followRecord()
+        refreshRecord()
     }
 
     /// Makes sure that a guest that was seen at `wallSeconds` has a claim.
@@ -528,14 +528,14 @@ final class HomeController: LoopPart {
         for guest in report.running where guest.isExecuting {
             claim(running: guest.id, named: guest.name, boot: report.boot, at: report.beatWallSeconds ?? 0)
             if guest.state == .leaving {
-                decider.store.claims.note(.seenRunning, of: guest.id)
-                decider.store.claims.note(.poolMigrationBegan, of: guest.id)
+                decider.store.claims.apply(.seenRunning, of: guest.id)
+                decider.store.claims.apply(.poolMigrationBegan, of: guest.id)
             }
         }
     }
 
     /// Notes whether the pool itself has sent away a guest that has ended.
-    func noteEnd(_ end: GuestEnd, of orderID: StartOrderID) {
+    func recordEnd(_ end: GuestEnd, of orderID: StartOrderID) {
         guard end.cause == .saved || end.cause == .migratedOut,
             let vm = newestKnownRecord?.vms.first(where: { $0.startOrders.contains { $0.orderID == orderID } }
             )
@@ -543,13 +543,13 @@ final class HomeController: LoopPart {
         let begun = host.wallSeconds - end.ran.nanoseconds / 1_000_000_000
         claim(running: vm.uuid, named: end.name, boot: settings.boot, at: begun)
         if end.cause == .saved {
-            decider.store.claims.note(.poolMigrationFailed, of: vm.uuid)
+            decider.store.claims.apply(.poolMigrationFailed, of: vm.uuid)
         } else if vm.startOrders.contains(where: { $0.arrival?.of == orderID }) {
-            decider.store.claims.note(.poolMigrationBegan, of: vm.uuid)
+            decider.store.claims.apply(.poolMigrationBegan, of: vm.uuid)
         }
     }
 
-    private func followClaims(_ guests: [RunningGuest], _ now: MonotonicInstant) {
+    private func reconcileClaims(_ guests: [RunningGuest], _ now: MonotonicInstant) {
         let listed = Dictionary(guests.map { ($0.id, $0) }) { first, _ in first }
         for guest in guests where guest.isExecuting && decider.store.claims[guest.id] == nil {
             claim(running: guest.id, named: guest.name, boot: settings.boot, at: host.wallSeconds)
@@ -566,13 +566,13 @@ final class HomeController: LoopPart {
                 if domains[uuid]?.isRunning == true {
                     if claim.isArriving, guest?.hasBegun != true { endArrivalIfSourceIsDead(uuid) }
                     guard guest?.hasBegun == true, !claim.isArriving || arrive(claim) else { continue }
-                    decider.store.claims.note(.seenRunning, of: uuid)
+                    decider.store.claims.apply(.seenRunning, of: uuid)
                     listsAfter[uuid] = nil
                     continue
                 }
             }
             guard let guest else {
-                noteDeparture(of: uuid)
+                recordDeparture(of: uuid)
                 decider.store.claims.end(uuid)
                 listsAfter[uuid] = nil
                 continue
@@ -580,12 +580,12 @@ final class HomeController: LoopPart {
             if claim.stage == .sent, guest.state != .leaving,
                 followed?.vms[uuid]?.startOrders.allSatisfy({ $0.arrival == nil }) == true
             {
-                decider.store.claims.note(.poolMigrationFailed, of: uuid)
+                decider.store.claims.apply(.poolMigrationFailed, of: uuid)
             }
             guard claim.stage != .admitted else { continue }
-            followMigration(of: guest, now)
+            trackMigration(of: guest, now)
             findUnclaimed(guest, claim, now)
-            followSharing(claim)
+            releaseSharedDisks(claim)
         }
     }
 
@@ -607,7 +607,7 @@ final class HomeController: LoopPart {
     }
 
     /// Finds the host to which somebody migrates a guest; only that host knows the outcome ([OWN-3]).
-    private func followMigration(of guest: RunningGuest, _ now: MonotonicInstant) {
+    private func trackMigration(of guest: RunningGuest, _ now: MonotonicInstant) {
         guard guest.migration != nil, guest.state == .paused, let vm = followed?.vms[guest.id] else {
             decider.store.claims.setDestination(nil, of: guest.id)
             return
@@ -623,7 +623,7 @@ final class HomeController: LoopPart {
     }
 
     /// Frees the VMs whose disks another domain has given back, as a rescue system does.
-    private func followSharing(_ claim: Claim) {
+    private func releaseSharedDisks(_ claim: Claim) {
         guard let former = claim.disks, !claim.sharesWith.isEmpty, let followed = self.followed,
             let guest = hypervisor.inspection.unmanaged?.first(where: { $0.uuid == claim.uuid }),
             former.contains(where: { guest.disks[$0] == nil })
@@ -650,12 +650,12 @@ final class HomeController: LoopPart {
         else { return listsAfter[guest.id] = nil }
         guard hasListedAnew(guest.id, now), driver.domains?[guest.id]?.isRunning == true, arrive(claim)
         else { return }
-        decider.store.claims.note(.seenRunning, of: guest.id)
+        decider.store.claims.apply(.seenRunning, of: guest.id)
         listsAfter[guest.id] = nil
     }
 
     /// Reports that the last emulator of a domain has left this host, if the hypervisor says it may have.
-    private func noteDeparture(of uuid: String) {
+    private func recordDeparture(of uuid: String) {
         guard let claim = decider.store.claims[uuid], claim.canDepart,
             followed.map({ $0.vms[uuid] != nil }) ?? true,
             driver.mayHaveLeft(
@@ -665,12 +665,12 @@ final class HomeController: LoopPart {
                 isThisBoot: claim.boot == settings.boot
             )
         else { return }
-        decider.store.claims.note(.departed, of: uuid)
+        decider.store.claims.apply(.departed, of: uuid)
         make(.departure(wasArriving: claim.isArriving), of: uuid, by: "")
     }
 
     /// Reports that a migration has left the guest paused here, while its destination may run ([OWN-3]).
-    func noteStrandedSource(of uuid: String) {
+    func recordStrandedSource(of uuid: String) {
         guard decider.store.claims[uuid]?.stage == .running, followed?.vms[uuid]?.hasLeft == false,
             decider.store.changes.last(where: { $0.uuid == uuid })?.kind
                 != .departure(wasArriving: false)
@@ -724,7 +724,7 @@ final class HomeController: LoopPart {
             decider.store.tokens[vm.uuid] = change.home(own).token
             decider.store.lacksHistory.insert(vm.uuid)
         }
-        followRecord()
+        refreshRecord()
         return true
     }
 

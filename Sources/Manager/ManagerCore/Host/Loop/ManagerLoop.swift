@@ -116,23 +116,23 @@ package final class ManagerLoop: LoopPart {
     /// One turn; returns when the next is due unless the waker is called before.
     package func turn() -> MonotonicInstant {
         host.showLife()
-        for event in store.takeEvents() { take(event) }
+        for event in store.consumeEvents() { handle(event) }
         let now = host.now()
-        let wakeUp = operators.takeWakeUp()
+        let wakeUp = operators.consumeWakeUp()
         if let wakeUp { reader.want(wakeUp) }
         if now >= reader.nextPoll || wakeUp != nil {
             pollDaemon(now)
-            reader.notePoll(at: now)
+            reader.recordPoll(at: now)
         }
-        let answers = intake.takeRequests(now)
+        let answers = intake.acceptRequests(now)
         // Publish before answering, so that the operator's next question sees the change.
         if !answers.isEmpty { publish() }
         answers.forEach(operators.settle)
         // The daemon kills the guests when it fences the host, and may have begun since the last poll.
-        if controller.takeEnds() { pollDaemon(now) }
+        if controller.collectEnds() { pollDaemon(now) }
         homes.keepHomes(isQuiet: rest.isQuiet, now)
         protector.work(now)
-        follower.followHypervisor(now)
+        follower.refreshHypervisor(now)
         standby.report(isResting: homes.isResting, now)
         controller.forgetEndedOrders()
         startGuard.answerHandStarts(now)
@@ -223,7 +223,7 @@ package final class ManagerLoop: LoopPart {
         masterSilentSince = now
         let why = "the manager of \(name(master)), the master, is silent"
         log.warning("\(why): this host asks to become master")
-        try? daemon.takeMastership(host: settings.host, why: why)
+        try? daemon.claimMastership(host: settings.host, why: why)
     }
 
     /// Notes that nobody watches this host's guests from now on; call it when the manager is stopped.
@@ -246,7 +246,7 @@ package final class ManagerLoop: LoopPart {
 
     // MARK: Storage
 
-    private func take(_ event: RecordEvent) {
+    private func handle(_ event: RecordEvent) {
         switch event {
         case .opened(let opened):
             open(opened)
@@ -255,9 +255,9 @@ package final class ManagerLoop: LoopPart {
             view.readAt = host.now()
             settle(.recordReading, nil)
             core?.learn(result, isComplete: isComplete, now: host.now())
-            reader.noteDamage()
+            reader.recordDamage()
         case .readingFailed(let reason):
-            reader.noteFailure()
+            reader.recordFailure()
             settle(.recordReading, reason)
         case .written(let sequence, let budget):
             view.writtenAt = host.now()
@@ -343,7 +343,7 @@ package final class ManagerLoop: LoopPart {
     }
 
     /// Follows the daemon to another statefile.
-    private func follow(_ liveset: LivesetSnapshot) {
+    private func switchStatefile(_ liveset: LivesetSnapshot) {
         settle(.recordPlace, "the pool's statefile is \(liveset.statefile) now: its record is opened there")
         if !isMoving { isMoving = store.move(to: liveset.statefile) }
     }
@@ -377,7 +377,7 @@ package final class ManagerLoop: LoopPart {
                 _ = store.move(to: liveset.statefile)
             }
             view.liveset = liveset
-            guard isOfOpenAreas(liveset) else { return follow(liveset) }
+            guard isOfOpenAreas(liveset) else { return switchStatefile(liveset) }
             if core != nil { view.hosts = liveset.hosts }
             core?.learn(liveset)
             core?.learn(beats, now: now)
@@ -409,12 +409,12 @@ package final class ManagerLoop: LoopPart {
         let running = controller.listed(driver.guests())
         core?.facts = inputs.facts
         core?.turn(running, totalMiB: driver.totalMiB, now: now, wallSeconds: host.wallSeconds)
-        for change in core?.takeJournal() ?? [] { note(change) }
-        if let role = core?.role, role != view.core?.role ?? .none { note(role) }
+        for change in core?.consumeJournal() ?? [] { write(change) }
+        if let role = core?.role, role != view.core?.role ?? .none { write(role) }
     }
 
     /// After a hang this manager knows an old pool, so it counts as silent until it has read the areas again.
-    private func noteTurn(at now: MonotonicInstant) {
+    private func recordTurn(at now: MonotonicInstant) {
         if now - (view.turnedAt ?? now) > ManagerReport.silence, let readAt = view.readAt {
             let since = resumedAt ?? now
             guard readAt > since else { return resumedAt = since }
@@ -427,7 +427,7 @@ package final class ManagerLoop: LoopPart {
     package func publish() {
         view.core = core
         view.errors = errors
-        noteTurn(at: host.now())
+        recordTurn(at: host.now())
         view.totalMiB = driver.totalMiB
         view.cpuModels = driver.capabilities.cpuModels
         if rest.hasWork { view.guests = shared.runningGuests(driver.guests()) }

@@ -53,7 +53,7 @@ final class MirrorController: LoopPart {
             var side = side
             side.diskToken = nil
             if side.generation != generation { side.claim = .unknown }
-            if former.boot != settings.boot { side.follow(MirrorDevice(), at: former.beatWallSeconds) }
+            if former.boot != settings.boot { side.update(MirrorDevice(), at: former.beatWallSeconds) }
             return side
         }
     }
@@ -106,7 +106,7 @@ final class MirrorController: LoopPart {
             (reporter.spared, sparedAt) = (view.transaction(record, budget: nil).sparedHosts, host.now())
         }
         let own = digest.mirrors.filter { $0.mirror.hosts.contains(settings.host) }
-        for (mirror, _) in own { takeOutcome(of: mirror.path, drbd) }
+        for (mirror, _) in own { consumeOutcome(of: mirror.path, drbd) }
         guard let status = drbd.status() else { return memories.keys.forEach { memories[$0]?.rule = nil } }
         handStarts = handStarts.filter { uuid in homes.report.claims?.contains { $0.uuid == uuid } == true }
         var sides: [String: MirrorSide] = [:]
@@ -122,7 +122,7 @@ final class MirrorController: LoopPart {
                 hypervisor.mirrors?[mirror.path]
                 ?? MirrorSide(claim: mirror.stage == .creating ? .shared : .unknown)
             let (device, counters) = status[mirror.path] ?? (MirrorDevice(), MirrorCounters())
-            side.follow(device, at: host.wallSeconds)
+            side.update(device, at: host.wallSeconds)
             memories[mirror.path, default: Memory()].progress.observe(counters, of: device, now: host.now())
             let rule = decide(mirror, &side, vm, index.map { guests[$0] }, drbd)
             sides[mirror.path] = side
@@ -164,7 +164,7 @@ final class MirrorController: LoopPart {
         // The device was read after the peer's report.
         if rule.admitsPeer, let peer { side.admitted = peer.diskToken }
         rule.claim = mirror.choice.map { $0.host == settings.host ? .sole : .shared } ?? rule.nextClaim
-        if rule.claim != side.claim { note(rule.claim, of: mirror) }
+        if rule.claim != side.claim { announce(rule.claim, of: mirror) }
         if rule.claim != side.claim || memory.rule == nil || side.generation != generation {
             (side.claim, side.generation, memory.reading) = (rule.claim, generation, nil)
             side.token = token
@@ -281,8 +281,9 @@ final class MirrorController: LoopPart {
         return order.arrival == nil ? .start : .arrival
     }
 
-    private func takeOutcome(of path: String, _ drbd: any MirrorDriver) {
-        guard let (action, stage) = memories[path]?.running, let outcome = drbd.takeOutcome(of: path) else {
+    private func consumeOutcome(of path: String, _ drbd: any MirrorDriver) {
+        guard let (action, stage) = memories[path]?.running, let outcome = drbd.consumeOutcome(of: path)
+        else {
             return
         }
         memories[path]?.running = nil
@@ -314,7 +315,7 @@ final class MirrorController: LoopPart {
         log.warning("\(mirror.device) of '\(mirror.vm)': \(text)", metadata: ["vm": mirror.vm])
     }
 
-    private func note(_ claim: MirrorClaim, of mirror: DiskMirror) {
+    private func announce(_ claim: MirrorClaim, of mirror: DiskMirror) {
         let text =
             claim == .sole ? "this host asks to write without" : "this host again writes only together with"
         log.notice(

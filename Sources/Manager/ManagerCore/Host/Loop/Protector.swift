@@ -70,7 +70,7 @@ final class Protector: LoopPart {
     ) {
         let outside = Set(domains.values.filter { $0.isDefined && followed.vms[$0.uuid] == nil }.map(\.uuid))
         var settled = outside
-        defer { homes.noteKnown(outsiders: settled) }
+        defer { homes.recordKnown(outsiders: settled) }
         guard followed.record.settings.protectsNewVMs == true, let known = homes.knownOutsiders else {
             return
         }
@@ -91,7 +91,7 @@ final class Protector: LoopPart {
             if texts != refused[uuid]?.texts { texts.forEach { log.warning($0) } }
             refused[uuid] = (now, texts)
             if texts.isEmpty { settled.insert(uuid) }
-            homes.followRecord()
+            homes.refreshRecord()
         }
     }
 
@@ -136,7 +136,7 @@ final class Protector: LoopPart {
             registration.needs = live.needs
             registration.isStarted = domain.isRunning
             if let former = followed.record.released?.first(where: { $0.uuid == uuid }) {
-                registration.takeDisks(of: former, now: live)
+                registration.inheritDisks(of: former, now: live)
             }
             if spec.memoryMiB == 0 { registration.spec.memoryMiB = live.needs?.memoryMiB ?? domain.memoryMiB }
             // The VM is judged as a VM of this host, whose local disks no other host has.
@@ -224,11 +224,11 @@ final class Protector: LoopPart {
 
 extension Registration {
     /// Continues from what the pool knew of the VM's disks when it released the VM ([OWN-5]).
-    fileprivate mutating func takeDisks(of former: ReleasedVM, now live: LiveDefinition) {
+    fileprivate mutating func inheritDisks(of former: ReleasedVM, now live: LiveDefinition) {
         diskTrail = former.diskTrail
         if let open = live.emulatorDisks ?? live.openDisks {
             // A guest that runs shows which disks are the right ones.
-            diskTrail?.follow(open: open)
+            diskTrail?.update(open: open)
         } else {
             holds = former.holds ?? []
             holds.end(with: .newDisk(written: needs?.writtenDisks ?? []))

@@ -34,10 +34,10 @@ final class RecordReader: LoopPart {
         begunAt = .distantPast
     }
 
-    func notePoll(at now: MonotonicInstant) { polledAt = now }
+    func recordPoll(at now: MonotonicInstant) { polledAt = now }
 
     /// The current reading has failed, so the next one takes all areas.
-    func noteFailure() {
+    func recordFailure() {
         current = nil
         announced = nil
     }
@@ -98,7 +98,7 @@ final class RecordReader: LoopPart {
         return begunAt < polledAt ? polledAt : nextPoll
     }
 
-    func noteDamage() {
+    func recordDamage() {
         guard let damaged = core?.damaged else { return }
         let words = damaged.sorted { $0.key < $1.key }.map {
             "the record area of \(name($0.key)) is damaged: \($0.value)"

@@ -16,10 +16,10 @@ final class RequestIntake: LoopPart {
     }
 
     /// Takes new requests, and returns the answers that have come for earlier ones.
-    func takeRequests(_ now: MonotonicInstant) -> [HostAnswer] {
+    func acceptRequests(_ now: MonotonicInstant) -> [HostAnswer] {
         guard let waiting = core?.changes.count else { return [] }
         var answers: [HostAnswer] = []
-        for request in operators.takeInbox(most: ManagerState.requestLimit - waiting) {
+        for request in operators.consumeInbox(most: ManagerState.requestLimit - waiting) {
             if let attempt = request.kind as? StartAttempt {
                 startGuard.add(
                     HandStart(request: request, attempt: attempt, needs: driver.needs(of: attempt.definition))

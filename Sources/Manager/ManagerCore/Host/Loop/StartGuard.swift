@@ -126,7 +126,7 @@ final class StartGuard: LoopPart {
             return .wait("its former run \(GuestSupervisor.unsentWrites): \(risk); wait, or reboot this host")
         }
         // The hook's question proves that the domain's last emulator here is gone, whatever the list says.
-        homes.noteEmulatorGone(of: uuid)
+        homes.recordEmulatorGone(of: uuid)
         guard let followed = homes.followed else { return nil }
         let vm = followed.vms[uuid]
         if vm == nil, !start.attempt.isIncoming, homes.hasDefinition(of: uuid),

@@ -17,7 +17,7 @@ package protocol DaemonPort: AnyObject {
     /// Asks a daemon that has left to join again, and one that is leaving to stay.
     func rejoin() throws(DaemonFailure)
     /// Asks for a view in which this host, called `host`, is the master ([VIEW-6]).
-    func takeMastership(host: String, why: String) throws(DaemonFailure)
+    func claimMastership(host: String, why: String) throws(DaemonFailure)
     /// Makes this host fence itself, so that a guest's writes are over ([WRITE-2]).
     func fence(hasLostDisk: Bool) throws(DaemonFailure)
 }

@@ -17,7 +17,7 @@ package protocol RecordPort: AnyObject {
     /// Returns false when the address is invalid.
     func move(to address: String) -> Bool
     /// The events since the last call, in order.
-    func takeEvents() -> [RecordEvent]
+    func consumeEvents() -> [RecordEvent]
 }
 
 /// What the storage thread tells the manager's loop.

@@ -97,7 +97,7 @@ struct GuestSupervisor {
             state.awaitsReadiness = false
         }
         state.error = seen.error
-        let migrationStep = followPause(seen, &state, now: now)
+        let migrationStep = judgePause(seen, &state, now: now)
         state.unprovedSince = seen.needsProof ? state.unprovedSince ?? now : nil
         // The kernel needs time to free the memory of a large guest.
         state.proofLimit =
@@ -157,7 +157,7 @@ struct GuestSupervisor {
     }
 
     /// Follows a guest that its hypervisor has paused, or that a migration by hand has divided.
-    private func followPause(_ seen: Observation, _ state: inout State, now: MonotonicInstant) -> Step? {
+    private func judgePause(_ seen: Observation, _ state: inout State, now: MonotonicInstant) -> Step? {
         let (guest, hasMovedOn) = (seen.guest, seen.vm.hasMovedOn(from: seen.order.host))
         state.hadPartner = guest.migration != nil && (state.hadPartner || seen.hasPartner)
         state.aloneSince = state.hadPartner && !seen.hasPartner ? state.aloneSince ?? now : nil

@@ -11,7 +11,7 @@ struct LastingGaps {
     private var storages: [Int: [String]] = [:]
     private var lostAt = MonotonicInstant.distantPast
 
-    mutating func follow(_ payloads: [Int: RecordPayload], hasStatefile: Bool, now: MonotonicInstant) {
+    mutating func update(_ payloads: [Int: RecordPayload], hasStatefile: Bool, now: MonotonicInstant) {
         if !hasStatefile { lostAt = now }
         guard now - lostAt >= ManagerReport.silence else { return }
         for (row, payload) in payloads { storages[row] = payload.report.facts?.gaps?.storages }

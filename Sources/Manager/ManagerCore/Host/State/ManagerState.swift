@@ -369,7 +369,7 @@ package struct ManagerState: Sendable {
     }
 
     /// Removes and returns the decisions to log.
-    package mutating func takeJournal() -> [RecordChange] {
+    package mutating func consumeJournal() -> [RecordChange] {
         defer { journal = [] }
         return journal
     }

@@ -75,7 +75,7 @@ struct HostFitness {
         for mirror in record.mirrors ?? [] {
             mirrors[mirror.path] = MirrorStatus(mirror, reports: reports, hosts: hosts)
         }
-        follow(record)
+        update(record)
     }
 
     func mirrors(of vm: VMEntry) -> [MirrorStatus] {
@@ -101,7 +101,7 @@ struct HostFitness {
     }
 
     /// Takes the rules and settings of a changed record.
-    mutating func follow(_ record: PoolRecord) {
+    mutating func update(_ record: PoolRecord) {
         settings = record.settings
         rules = PlacementRules(
             record.placementRules + countedRules(record),

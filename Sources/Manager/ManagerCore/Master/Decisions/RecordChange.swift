@@ -93,10 +93,10 @@ extension PoolRecord {
         case .mirror(let path, let mirror): setMirror(path, mirror)
         case .sequence(let next): advance(to: next, wallSeconds)
         case .outage(let outage, let limit):
-            for old in ledger.note(outage, limit: limit, wallSeconds: wallSeconds) {
+            for old in ledger.add(outage, limit: limit, wallSeconds: wallSeconds) {
                 update(old.vm) { $0.recordedSince = old.ended?.latest }
             }
-        case .failure(let failure, let limit): ledger.note(failure, limit: limit)
+        case .failure(let failure, let limit): ledger.add(failure, limit: limit)
         case .stallsTaken(let host, let number):
             ledger.takenStalls = (ledger.takenStalls ?? [:]).merging([host: number]) { $1 }
         case .wait(let vm, let reason): update(vm) { $0.wait = reason }
@@ -108,7 +108,7 @@ extension PoolRecord {
         case .redefine(let vm, let definition): redefine(vm, definition)
         case .rename(let vm, let newName): rename(vm, to: newName)
         case .homeChange(let host, let change, let isAccepted):
-            take(change, of: host, named: name(host), isAccepted: isAccepted, wallSeconds: wallSeconds)
+            carryOut(change, of: host, named: name(host), isAccepted: isAccepted, wallSeconds: wallSeconds)
         case .amend(let entry, let text): amend(entry, text, wallSeconds)
         }
     }
@@ -127,7 +127,7 @@ extension PoolRecord {
             if release.cause == .moved {
                 entry.migration.movedFrom = entry.migration.movedFrom ?? release.host
             }
-            if release.cause == .hostLost, let host = release.host { entry.noteLoss(on: host) }
+            if release.cause == .hostLost, let host = release.host { entry.recordLoss(on: host) }
         }
         ledger.add(
             kind,
@@ -161,7 +161,7 @@ extension PoolRecord {
             $0.startOrders.append(order)
             $0.preconditions.search = nil
             $0.sortOrders()
-            $0.noteRun(on: order.host)
+            $0.recordRun(on: order.host)
         }
         ledger.add(
             .found,
@@ -243,9 +243,9 @@ extension PoolRecord {
             entry.startOrders[index].arrival = nil
             entry.preconditions.overrides = nil
             entry.storage.history?.unwatched = nil
-            entry.noteRunning(since: entry.startOrders[index].wallSeconds)
+            entry.recordRunning(since: entry.startOrders[index].wallSeconds)
             host = entry.startOrders[index].host
-            entry.noteRun(on: entry.startOrders[index].host)
+            entry.recordRun(on: entry.startOrders[index].host)
             if entry.migration.request?.host == host { entry.migration.request = nil }
         }
         guard let host else { return }

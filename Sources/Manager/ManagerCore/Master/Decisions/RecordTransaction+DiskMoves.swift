@@ -26,7 +26,7 @@ extension RecordTransaction {
     private mutating func advance(_ move: inout DiskMove, of vm: VMEntry) {
         if vm.startOrders.first?.orderID.number != move.order { move.resumesGuest = false }
         if move.isOpen, let reason = interruption(of: move, vm) { return move.fail(reason) }
-        guard move.stage != .checking else { return takeChecks(&move) }
+        guard move.stage != .checking else { return evaluateChecks(&move) }
         guard let step = move.step(input.reports), step.isOver else { return }
         // Wait until the new disks are recorded, or until the VM is on hold because its definition cannot be
         // recorded. Either way, no host starts the VM from the old disk.
@@ -55,7 +55,7 @@ extension RecordTransaction {
         }
     }
 
-    private func takeChecks(_ move: inout DiskMove) {
+    private func evaluateChecks(_ move: inout DiskMove) {
         let rows = input.liveset.members.keys.sorted()
         for row in rows {
             let step = move.step(input.reports, on: row)

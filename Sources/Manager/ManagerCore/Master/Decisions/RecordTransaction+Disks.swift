@@ -5,13 +5,13 @@ extension RecordTransaction {
     /// Remembers which files each running VM writes.
     ///
     /// The first report of a run counts. Later, a lost mount can uncover another file.
-    mutating func followDiskHomes() {
+    mutating func recordDiskHomes() {
         for vm in record.vms {
             guard let order = vm.startOrders.first,
                 var homes = input.reports[order.host]?.hypervisor?.inspection.homes?[vm.uuid],
                 homes.order == order.orderID.number
             else {
-                followLocalDisks(of: vm)
+                recordLocalDisks(of: vm)
                 continue
             }
             if let former = vm.storage.homes, former.order == homes.order {
@@ -31,7 +31,7 @@ extension RecordTransaction {
 
     /// Remembers the local files on a VM's home, so that no host mistakes its own file of that name for the
     /// disk.
-    private mutating func followLocalDisks(of vm: VMEntry) {
+    private mutating func recordLocalDisks(of vm: VMEntry) {
         guard let home = vm.ownership.home?.host, vm.storage.homes?.host ?? home == home,
             let local = input.reports[home]?.hypervisor?.inspection.localDisks
         else { return }
@@ -51,7 +51,7 @@ extension RecordTransaction {
     }
 
     /// Notes that no manager watched the VM between `since` and the end of its run.
-    mutating func noteUnwatched(_ vm: VMEntry, since: Int64?) {
+    mutating func recordUnwatched(_ vm: VMEntry, since: Int64?) {
         guard let since else { return }
         let now = input.wallSeconds
         amend(vm.name) { entry in
@@ -62,11 +62,11 @@ extension RecordTransaction {
     }
 
     /// Notes that no manager watched the end of a failed host's run, unless the next run has begun already.
-    mutating func noteUnwatched(_ vm: VMEntry, lost order: StartOrder) {
+    mutating func recordUnwatched(_ vm: VMEntry, lost order: StartOrder) {
         guard let report = input.reports[order.host], report.number == order.number,
             !vm.startOrders.contains(where: { $0.orderID != order.orderID && $0.isRunning })
         else { return }
-        noteUnwatched(vm, since: report.beatWallSeconds)
+        recordUnwatched(vm, since: report.beatWallSeconds)
     }
 
     /// The guests whose disks the pool record may not show, on the hosts that may be on.

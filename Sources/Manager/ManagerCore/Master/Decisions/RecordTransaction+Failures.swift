@@ -5,14 +5,14 @@ import PoolModel
 /// The history of the hosts.
 extension RecordTransaction {
     /// Records the losses that this host has seen, and what hosts know of their own failures after a boot.
-    mutating func noteFailures() {
-        for loss in input.liveset.losses { noteFailure(of: loss.index, life: loss.number) }
+    mutating func recordFailures() {
+        for loss in input.liveset.losses { recordFailure(of: loss.index, life: loss.number) }
         for row in input.liveset.rows {
             // Wait until the pool is done with the former life; the host can boot before that.
             guard let life = input.reports[row]?.formerFailure?.life,
                 input.liveset.members[row] ?? 0 > life || !input.liveset.liveset.contains(row)
             else { continue }
-            noteFailure(of: row, life: life)
+            recordFailure(of: row, life: life)
         }
         for var failure in record.ledger.failures where failure.backAt == nil {
             guard let row = input.liveset.hosts.firstIndex(of: failure.host),
@@ -25,7 +25,7 @@ extension RecordTransaction {
 
     /// Adds a failure or what is new about it, and returns its number; nil if it is too old for the ledger.
     @discardableResult
-    mutating func noteFailure(of row: Int, life: UInt32) -> UInt64? {
+    mutating func recordFailure(of row: Int, life: UInt32) -> UInt64? {
         let (all, host, seen) = (record.ledger.failures, name(row), loss(of: row, life: life))
         let known = all.last { $0.host == host && $0.life == life }
         guard input.liveset.hasHost(row),

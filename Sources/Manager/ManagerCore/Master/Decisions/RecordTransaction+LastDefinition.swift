@@ -33,7 +33,7 @@ extension RecordTransaction {
             if let drift = input.reports[order.host]?.hypervisor?.drifts.first(where: {
                 $0.orderID == order.orderID
             }) {
-                follow(drift, of: vm)
+                adopt(drift, of: vm)
             } else {
                 amend(vm.name) { $0.preconditions.holds.end(with: .hostReturned) }
             }

@@ -2,7 +2,7 @@ import ManagerAPI
 
 extension RecordTransaction {
     /// Notes which media the running VMs lack.
-    mutating func followMedia() {
+    mutating func recordMissingMedia() {
         for vm in record.vms {
             let order = vm.startOrders.first
             let missing = order.flatMap {

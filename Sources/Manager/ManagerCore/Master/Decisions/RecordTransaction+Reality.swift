@@ -6,11 +6,11 @@ extension RecordTransaction {
     /// Takes over the definitions that hosts report.
     ///
     /// The last report of a dead host counts too.
-    mutating func followDefinitions() {
+    mutating func syncDefinitions() {
         let reports = input.reports.sorted { $0.key < $1.key }
-        followEdits()
+        applyEdits()
         endHolds()
-        followCopies()
+        holdForCopies()
         let drifts = reports.flatMap { host, report in (report.hypervisor?.drifts ?? []).map { (host, $0) } }
         guard !drifts.isEmpty else { return }
         let byOrder = Dictionary(grouping: drifts, by: \.1.orderID)
@@ -29,14 +29,14 @@ extension RecordTransaction {
                 // The VM has run there, so the old home's definition is out of date.
                 amend(vm.name) { $0.ownership.home = Home(order) }
             }
-            follow(drift, of: vm)
+            adopt(drift, of: vm)
         }
     }
 
     /// Takes a host's report on a run, with the holds that follow from it.
-    mutating func follow(_ drift: HypervisorReport.Drift, of vm: VMEntry) {
+    mutating func adopt(_ drift: HypervisorReport.Drift, of vm: VMEntry) {
         var holds = drift.holds
-        if let hold = drift.definition.flatMap({ follow($0, for: vm) }) { holds.add(hold) }
+        if let hold = drift.definition.flatMap({ adopt($0, for: vm) }) { holds.add(hold) }
         let text = holds.reason.map { "it is not restarted without the operator: \($0)" }
         amend(record.vm(uuid: vm.uuid)?.name ?? vm.name, text) {
             $0.preconditions.holds.replace(endedBy: .runReported, with: holds)
@@ -56,7 +56,7 @@ extension RecordTransaction {
     }
 
     /// Applies a live definition; returns a hold if that is impossible.
-    mutating func follow(_ live: NewDefinition, for vm: VMEntry) -> Hold? {
+    mutating func adopt(_ live: NewDefinition, for vm: VMEntry) -> Hold? {
         guard live.isNew(for: vm, in: record) else { return nil }
         guard vm.uuid == live.needs?.uuid else {
             return .definitionUnknown(cause: .otherVM)
@@ -79,7 +79,7 @@ extension RecordTransaction {
     }
 
     /// Remembers the newest firmware state that any host has, so that no host starts a VM with an older one.
-    mutating func followFirmware() {
+    mutating func recordFirmware() {
         for vm in record.vms {
             for path in vm.needs?.firmware ?? [] {
                 guard let serial = fitness.newestSerial(of: path),

@@ -5,7 +5,7 @@ import ManagerAPI
 /// What the master decides about storage that knows its clients, or that hosts serve (decision 0196).
 extension RecordTransaction {
     /// Notes the storage's clients of each VM's run; the last report of a dead host counts too.
-    mutating func followDiskClients() {
+    mutating func recordDiskClients() {
         for (host, report) in input.reports.sorted(by: { $0.key < $1.key }) {
             for guest in report.running {
                 guard let addresses = guest.clientAddresses, let vm = record.vm(of: guest),

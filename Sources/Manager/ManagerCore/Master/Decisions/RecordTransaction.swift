@@ -45,7 +45,7 @@ struct RecordTransaction {
         record.apply(change, wallSeconds: input.wallSeconds, name: input.liveset.name)
         changes.append(change)
         switch change {
-        case .answer, .redefine, .rename, .homeChange: fitness.follow(record)
+        case .answer, .redefine, .rename, .homeChange: fitness.update(record)
         case .move(let vm, .begin(let order)): arrivals.append((vm, order.host))
         default: break
         }

@@ -112,7 +112,7 @@ extension RestartDecider {
         var startOrder = transaction.startOrder(
             host: host,
             number: number,
-            orderID: transaction.record.takeOrderID(),
+            orderID: transaction.record.allocateOrderID(),
             cause: .moved,
             proofs: []
         )

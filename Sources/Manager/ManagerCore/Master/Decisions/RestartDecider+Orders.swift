@@ -159,7 +159,7 @@ extension RestartDecider {
         let startOrder = transaction.startOrder(
             host: host,
             number: number,
-            orderID: transaction.record.takeOrderID(),
+            orderID: transaction.record.allocateOrderID(),
             cause: release?.cause ?? .requested,
             proofs: transaction.input.mutation.certificateUnrecorded ? [] : release?.proofs ?? []
         )

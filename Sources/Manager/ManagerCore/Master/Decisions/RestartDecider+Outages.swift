@@ -4,11 +4,11 @@ import PoolModel
 
 extension RestartDecider {
     /// Records the outages that the other changes of this transaction have begun or ended.
-    mutating func noteOutages(_ transaction: inout RecordTransaction) {
+    mutating func recordOutages(_ transaction: inout RecordTransaction) {
         let input = transaction.input
         defer { decidedAt = input.wallSeconds }
-        transaction.noteFailures()
-        transaction.takeStalls()
+        transaction.recordFailures()
+        transaction.recordStalls()
         transaction.beginOutagesOfColdMoves()
         var stopped: Set<String> = []
         for change in transaction.changes {
@@ -52,16 +52,16 @@ extension RestartDecider {
 
 extension RecordTransaction {
     /// Takes the times in which guests could not work; the last report of a dead host counts too.
-    fileprivate mutating func takeStalls() {
+    fileprivate mutating func recordStalls() {
         for row in input.liveset.rows {
             let taken = record.ledger.takenStalls?[row] ?? 0
             let stalls = input.reports[row]?.hypervisor?.stalls?.filter { $0.number > taken } ?? []
-            for stall in stalls { take(stall, on: row) }
+            for stall in stalls { recordStall(stall, on: row) }
             if let last = stalls.last { add(.stallsTaken(host: row, last.number)) }
         }
     }
 
-    private mutating func take(_ stall: GuestStall, on host: Int) {
+    private mutating func recordStall(_ stall: GuestStall, on host: Int) {
         guard let vm = record.vm(uuid: stall.uuid), let former = input.record.vm(uuid: stall.uuid),
             stall.ended != nil
                 || former.desired.isOn && former.startOrders.contains(where: { $0.orderID == stall.orderID })
@@ -136,7 +136,7 @@ extension RecordTransaction {
         var outage = record.ledger.outages.last { $0.ended == nil && $0.vm == vm.name } ?? new
         outage.hasStopped = true
         if let order, outage.failure == nil {
-            outage.failure = noteFailure(of: order.host, life: order.number)
+            outage.failure = recordFailure(of: order.host, life: order.number)
             outage.hostOffAt = loss(of: order.host, life: order.number).map {
                 wall($0.certifiedAtNanoseconds)
             }

@@ -78,7 +78,7 @@ extension RestartDecider {
             end: .hostLost(host: proof.host, cause: cause)
         )
         transaction.add(.release(vm: vm.name, startOrder.orderID, release, .hostLost, failures: 0))
-        transaction.noteUnwatched(vm, lost: startOrder)
+        transaction.recordUnwatched(vm, lost: startOrder)
         transaction.suspect(vm, lost: startOrder)
         if let hold = transaction.hold(forLost: startOrder) {
             transaction.amend(vm.name, "it is not restarted without the operator: \(hold)") {
@@ -110,7 +110,7 @@ extension RestartDecider {
         let longest = transaction.record.settings.longestWaitSeconds
         let host = transaction.name(startOrder.host)
         let stop = RunEnd.stopped(host: host, report: result.cause)
-        transaction.noteUnwatched(vm, since: result.unwatchedSince)
+        transaction.recordUnwatched(vm, since: result.unwatchedSince)
         // Honour a start that the operator asked for in the few seconds that the report of a stop takes.
         let isAskedAgain = startOrder.askedAgainAt.map { transaction.input.wallSeconds - $0 < 10 } == true
         switch result.outcome {
@@ -199,7 +199,7 @@ extension RestartDecider {
     /// Marks a VM as on if the record has it as off but somebody started it manually.
     ///
     /// Stopping it to match the record would lose its restored or migrated memory.
-    func followRequest(
+    func turnOnIfStartedByHand(
         _ vm: VMEntry,
         _ guest: RunningGuest,
         on host: Int,

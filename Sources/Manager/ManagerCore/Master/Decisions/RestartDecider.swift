@@ -87,7 +87,7 @@ package struct RestartDecider: Sendable {
         transaction.record.nextOrderID = max(transaction.record.nextOrderID, highest + 1)
 
         // Every host counts these changes already, so each later step must see them.
-        transaction.takeHomeChanges()
+        transaction.applyHomeChanges()
 
         // What operators want comes before any order, so that a VM is not started and stopped at once.
         // A sequence that is cancelled, interrupted or unsafe ends before it could begin another step.
@@ -98,22 +98,22 @@ package struct RestartDecider: Sendable {
 
         // Reports about a run are found by its order, so they are taken before that order can end.
         // Definitions come first, because they name the disks that the other steps follow.
-        copies.follow(&transaction)
-        transaction.followDefinitions()
-        transaction.followFormerHomes()
+        copies.update(&transaction)
+        transaction.syncDefinitions()
+        transaction.releaseFormerHomes()
         for case .redefine(let name, _) in transaction.changes
         where transaction.record.vm(name)?.startOrders.isEmpty == true { pacing.forgive(name) }
-        transaction.followFirmware()
-        transaction.followMedia()
+        transaction.recordFirmware()
+        transaction.recordMissingMedia()
         transaction.dateLeftDisks()
-        transaction.followDiskHomes()
-        transaction.followDiskClients()
+        transaction.recordDiskHomes()
+        transaction.recordDiskClients()
 
         // Orders that are over end, and each guest without one gets one. Homes follow the orders.
         // From here on, a VM without an order is one that no report shows.
         settleStartOrders(&transaction)
-        followFacts(&transaction)
-        transaction.followHomes()
+        adoptRunningGuests(&transaction)
+        transaction.reconcileHomes()
 
         // These steps settle which VMs may start, and which hosts may take them.
         if transaction.record.restoredIn != nil, transaction.doubtAboutRecord() == nil,
@@ -137,7 +137,7 @@ package struct RestartDecider: Sendable {
 
         // Reasons and outages describe the outcome, so they come last.
         recordWaits(&transaction, ordering)
-        noteOutages(&transaction)
+        recordOutages(&transaction)
         let orderIDs = transaction.record.vms.flatMap(\.startOrders).map(\.orderID)
         pacing.keep(vms: Set(transaction.record.vms.map(\.name)))
         pacing.keep(orderIDs: Set(orderIDs))
@@ -188,7 +188,7 @@ package struct RestartDecider: Sendable {
     }
 
     /// A guest that runs without a start order gets one before anything else is decided about it.
-    private func followFacts(_ transaction: inout RecordTransaction) {
+    private func adoptRunningGuests(_ transaction: inout RecordTransaction) {
         for (host, report) in transaction.input.reports.sorted(by: { $0.key < $1.key })
         where transaction.evidence.report(of: host) != nil {
             for guest in report.running {
@@ -203,7 +203,7 @@ package struct RestartDecider: Sendable {
                 let isForced = vm.desired.isStopForced && vm.desired.since == transaction.record.version
                 if guest.mayOnlyServeDisks(of: vm), !isForced { continue }
                 transaction.adoptDefinition(of: vm, guest, on: host)
-                let orderID = guest.orderID ?? transaction.record.takeOrderID()
+                let orderID = guest.orderID ?? transaction.record.allocateOrderID()
                 let startOrder = transaction.startOrder(
                     host: host,
                     number: report.number,
@@ -213,9 +213,9 @@ package struct RestartDecider: Sendable {
                 )
                 transaction.add(.found(vm: vm.name, startOrder))
                 if guest.isExecuting, let seenAt = report.beatWallSeconds {
-                    transaction.amend(vm.name) { $0.noteRunning(since: seenAt) }
+                    transaction.amend(vm.name) { $0.recordRunning(since: seenAt) }
                 }
-                if !isForced { followRequest(vm, guest, on: host, &transaction) }
+                if !isForced { turnOnIfStartedByHand(vm, guest, on: host, &transaction) }
             }
         }
     }

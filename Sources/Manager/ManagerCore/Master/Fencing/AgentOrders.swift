@@ -35,7 +35,7 @@ struct AgentCalls: Sendable {
     }
 
     /// Removes the answers of `calls`; nil until all of them have ended.
-    mutating func take(_ calls: [AgentCall]) -> [(answer: AgentAnswer, took: TimeSpan)]? {
+    mutating func consume(_ calls: [AgentCall]) -> [(answer: AgentAnswer, took: TimeSpan)]? {
         guard calls.allSatisfy({ answers[$0.id] != nil }) else { return nil }
         return calls.compactMap { answers.removeValue(forKey: $0.id) }
     }
@@ -72,7 +72,7 @@ struct AgentSequence: Sendable {
     }
 
     mutating func advance(_ allCalls: inout AgentCalls, now: MonotonicInstant) -> Outcome {
-        guard let results = allCalls.take(calls) else { return .running }
+        guard let results = allCalls.consume(calls) else { return .running }
         let answered = zip(calls, results.map(\.answer))
         let failures = answered.compactMap { call, answer in
             if case .failed(let why) = answer {

@@ -35,7 +35,7 @@ struct LevelCheck: Sendable {
 // Checks the agents before they are needed, without switching anything.
 extension FenceAgentDecider {
     mutating func checkAgents(_ lives: IncarnationsReport, now: MonotonicInstant) {
-        followCheck(lives, now: now)
+        advanceCheck(lives, now: now)
         if check == nil, let level = nextToCheck(lives, now: now) {
             let host = lives.host(named: level.host)
             check = LevelCheck(
@@ -45,7 +45,7 @@ extension FenceAgentDecider {
                 sequence: AgentSequence(host == nil ? [] : [.metadata, .monitor, .status], by: level.agents)
             )
             health[level.id]?.request = nil
-            followCheck(lives, now: now)
+            advanceCheck(lives, now: now)
         }
         guard health.values.contains(where: { $0.error != nil || $0.isAlerted }) else { return }
         for level in levels where speaks(about: level.host, lives) { alert(level) }
@@ -67,7 +67,7 @@ extension FenceAgentDecider {
         }
     }
 
-    private mutating func followCheck(_ lives: IncarnationsReport, now: MonotonicInstant) {
+    private mutating func advanceCheck(_ lives: IncarnationsReport, now: MonotonicInstant) {
         guard var running = check.take() else { return }
         let level = running.level
         var found = health[level.id] ?? LevelHealth()

@@ -92,11 +92,11 @@ extension FenceAgentDecider {
                         + " If \(name) stays off, switch it on by hand"
                 )
             }
-            follow(sequence, of: level, &job, now: now)
+            advance(sequence, of: level, &job, now: now)
         case .switchingOn(let sequence) where lives.host(named: name)?.isMember == true:
             calls.cancel(sequence.calls)
             job.stage = .over
-        case .switchingOn(let sequence): followSwitchingOn(sequence, &job, of: name, now: now)
+        case .switchingOn(let sequence): advanceSwitchingOn(sequence, &job, of: name, now: now)
         case .over: break
         }
     }
@@ -108,12 +108,12 @@ extension FenceAgentDecider {
             job.tries += 1
             guard trust.trusts(level.id) else { continue }
             job.asked.insert(level.id)
-            return follow(AgentSequence([.off, .status], by: level.agents), of: level, &job, now: now)
+            return advance(AgentSequence([.off, .status], by: level.agents), of: level, &job, now: now)
         }
         job.stage = .idle
     }
 
-    private mutating func follow(
+    private mutating func advance(
         _ sequence: AgentSequence,
         of level: FenceLevel,
         _ job: inout PowerOff,
@@ -177,10 +177,10 @@ extension FenceAgentDecider {
         let asked = levels.filter { job.asked.contains($0.id) && trust.trusts($0.id) }
         let agents = asked.flatMap(\.agents).filter(\.powersOn)
         job.stage = .over
-        if !agents.isEmpty { followSwitchingOn(AgentSequence([.on], by: agents), &job, of: name, now: now) }
+        if !agents.isEmpty { advanceSwitchingOn(AgentSequence([.on], by: agents), &job, of: name, now: now) }
     }
 
-    private mutating func followSwitchingOn(
+    private mutating func advanceSwitchingOn(
         _ sequence: AgentSequence,
         _ job: inout PowerOff,
         of name: String,

@@ -5,7 +5,7 @@ extension RecordTransaction {
     /// Holds each stopped VM of which another host has a definition with other disks, and ends those holds.
     ///
     /// The last report of a dead host counts too.
-    mutating func followCopies() {
+    mutating func holdForCopies() {
         let uuids = Set(input.reports.values.flatMap { ($0.homes?.otherDisks ?? [:]).keys })
         for vm in record.vms
         where uuids.contains(vm.uuid) || vm.preconditions.holds.contains(where: { $0.hostOfCopy != nil }) {
@@ -16,7 +16,7 @@ extension RecordTransaction {
             for row in input.liveset.rows {
                 // Skip a manager that has just started and does not know its copies yet.
                 guard let homes = input.reports[row]?.homes, homes.others != nil else { continue }
-                next.follow(homes.otherDisks?[vm.uuid], on: row, named: name(row), runs: runs, ownership)
+                next.update(homes.otherDisks?[vm.uuid], on: row, named: name(row), runs: runs, ownership)
             }
             amend(vm.name, next.preconditions.holds.filter { !vm.preconditions.holds.contains($0) }.reason) {
                 $0 = next
@@ -32,7 +32,7 @@ extension RecordTransaction {
     }
 
     /// Stops waiting for the former home of a moved VM, once that host has checked and has no copy.
-    mutating func followFormerHomes() {
+    mutating func releaseFormerHomes() {
         for vm in record.vms {
             guard let report = vm.ownership.handovers?.formerHome.flatMap({ input.reports[$0] }),
                 report.checked >= vm.preconditions.checkedFrom ?? .zero, report.homes?.others != nil,
@@ -71,7 +71,7 @@ extension VMEntry {
             )
     }
 
-    fileprivate mutating func follow(
+    fileprivate mutating func update(
         _ copy: OtherDisks?,
         on host: Int,
         named name: String,
@@ -110,7 +110,7 @@ struct CopyMonitor: Sendable {
 
     var isWaiting: Bool { !beats.isEmpty }
 
-    mutating func follow(_ transaction: inout RecordTransaction) {
+    mutating func update(_ transaction: inout RecordTransaction) {
         let former = exchange(&beats, with: [:])
         for (host, report) in transaction.input.reports.sorted(by: { $0.key < $1.key }) {
             for (uuid, other) in (report.homes?.otherDisks ?? [:]).sorted(by: { $0.key < $1.key }) {

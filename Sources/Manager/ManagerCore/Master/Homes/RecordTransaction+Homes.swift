@@ -5,7 +5,7 @@ import PoolModel
 /// Which host is a VM's home ([OWN-1]).
 extension RecordTransaction {
     /// Takes the changes that hosts have made about their VMs, in the order in which they were made.
-    mutating func takeHomeChanges() {
+    mutating func applyHomeChanges() {
         let all = input.reports.flatMap { host, report in
             (report.homes?.changes ?? []).filter { !record.hasTaken($0, of: host) }.map {
                 (host: host, change: $0)
@@ -60,7 +60,7 @@ extension RecordTransaction {
     /// Takes over what operators have changed on a VM's home.
     ///
     /// The last report of a dead home counts too.
-    mutating func followEdits() {
+    mutating func applyEdits() {
         for vm in record.vms
         where vm.startOrders.isEmpty
             && vm.preconditions.holds.contains(where: { $0.ends(with: .definitionFits) })
@@ -82,7 +82,7 @@ extension RecordTransaction {
                 else { continue }
                 // Only the home changes the definition, so the record has nothing newer.
                 edit.basedOn = vm.definitionHash
-                let (hold, version) = (follow(edit, for: vm), record.version)
+                let (hold, version) = (adopt(edit, for: vm), record.version)
                 let endsAll = input.mutation.anyDiskEndsHolds && edit.needs?.disks != vm.needs?.disks
                 amend(record.vm(uuid: vm.uuid)?.name ?? vm.name) { entry in
                     if endsAll { entry.preconditions.holds = [] }
@@ -108,7 +108,7 @@ extension RecordTransaction {
     }
 
     /// Moves each home to where its VM runs, and finds a home for each VM that needs one.
-    mutating func followHomes() {
+    mutating func reconcileHomes() {
         for vm in record.vms {
             forgetHandovers(of: vm)
             guard let order = vm.startOrders.first else {
@@ -223,7 +223,7 @@ extension Home {
 
 extension PoolRecord {
     /// Carries out a host's change, or only notes it as taken.
-    mutating func take(
+    mutating func carryOut(
         _ change: HomeChange,
         of host: Int,
         named hostName: String,
@@ -256,14 +256,14 @@ extension PoolRecord {
             update(name) { vm in
                 vm.ownership.home = change.home(host)
                 if !vm.mayRunTwice { vm.preconditions.holds.end(with: .found) }
-                vm.noteRun(on: host)
+                vm.recordRun(on: host)
                 vm.ownership.handovers?.beats[host] = nil
                 vm.moveOn(from: sources.beats)
                 vm.ownership.handovers?.number = change.number
             }
             log("somebody has moved it to \(hostName), which is its home now")
         case .departure(let wasArriving):
-            update(name) { $0.noteDeparture(from: host, named: hostName, wasArriving: wasArriving) }
+            update(name) { $0.recordDeparture(from: host, named: hostName, wasArriving: wasArriving) }
             log("it has left \(hostName), and the pool does not start it while it may run elsewhere")
         case .autostart: update(name) { $0.ownership.autostarts = true }
         case .lostCheckpoints(let names):

@@ -59,7 +59,7 @@ package struct Claim: Codable, Hashable, Sendable {
     }
 
     /// Makes every change of `stage`.
-    mutating func note(_ event: Event) {
+    mutating func apply(_ event: Event) {
         switch (stage, event) {
         case (_, .seenRunning), (.sent, .poolMigrationFailed): stage = .running
         case (.running, .poolMigrationBegan): stage = .sent
@@ -108,18 +108,18 @@ extension VMEntry {
     }
 
     /// Notes that the pool counts the VM's run on `host` as ended, because that host has failed.
-    mutating func noteLoss(on host: Int) {
+    mutating func recordLoss(on host: Int) {
         changeHandovers { $0.lostOn = Set(($0.lostOn ?? []) + [host]).sorted() }
     }
 
     /// Notes that the VM runs on `host`, so that the next departure from there is about this run.
-    mutating func noteRun(on host: Int) {
+    mutating func recordRun(on host: Int) {
         ownership.handovers?.lostOn?.removeAll { $0 == host }
         ownership.handovers?.formerHome = nil
     }
 
     /// Holds a VM that has left `host` without a known end ([OWN-3]).
-    mutating func noteDeparture(from host: Int, named name: String, wasArriving: Bool) {
+    mutating func recordDeparture(from host: Int, named name: String, wasArriving: Bool) {
         let isRestarted = !startOrders.isEmpty || release?.host != host
         if isRestarted, !wasArriving, ownership.handovers?.lostOn?.contains(host) == true {
             ownership.handovers?.isDepartureLate = true

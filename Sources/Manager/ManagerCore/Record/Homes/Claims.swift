@@ -20,7 +20,7 @@ struct Claims: Codable, Hashable, Sendable {
         if !claim.isForColdMove, byUUID[claim.uuid]?.id != claim.id { admit(claim) }
     }
 
-    mutating func note(_ event: Claim.Event, of uuid: String) { byUUID[uuid]?.note(event) }
+    mutating func apply(_ event: Claim.Event, of uuid: String) { byUUID[uuid]?.apply(event) }
 
     /// Sets `Claim.destination`.
     mutating func setDestination(_ host: Int?, of uuid: String) { byUUID[uuid]?.destination = host }

@@ -165,7 +165,7 @@ extension PoolRecord {
     func hasTaken(_ change: HomeChange, of host: Int) -> Bool { change.number <= takenChanges?[host] ?? 0 }
 
     /// Remembers where the definition of a VM stays when it leaves the pool.
-    mutating func noteRelease(of vm: VMEntry) {
+    mutating func recordRelease(of vm: VMEntry) {
         guard let home = vm.ownership.home else { return }
         var entry = ReleasedVM(
             uuid: vm.uuid,

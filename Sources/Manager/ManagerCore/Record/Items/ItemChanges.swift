@@ -19,7 +19,7 @@ package struct ItemChanges {
         self.coding = coding
     }
 
-    mutating func note<Value: Encodable & Equatable>(_ key: String, _ new: Value?, was old: Value?)
+    mutating func add<Value: Encodable & Equatable>(_ key: String, _ new: Value?, was old: Value?)
         throws(RecordError)
     {
         guard new != old else { return }
@@ -28,13 +28,13 @@ package struct ItemChanges {
     }
 
     /// Makes an item of each entry.
-    mutating func noteEach<Value: Encodable & Equatable>(
+    mutating func addEach<Value: Encodable & Equatable>(
         _ prefix: String,
         _ new: [String: Value]?,
         was old: [String: Value]?
     ) throws(RecordError) {
         guard new != old else { return }
-        for (key, value) in new ?? [:] where old?[key] != value { try note(prefix + key, value, was: nil) }
+        for (key, value) in new ?? [:] where old?[key] != value { try add(prefix + key, value, was: nil) }
         for key in (old ?? [:]).keys where new?[key] == nil { items[prefix + key] = ItemChanges.removed }
     }
 

@@ -8,18 +8,18 @@ extension ManagerReport {
     {
         var changes = ItemChanges(coding: coding)
         let (new, former) = (hypervisor?.inspection, old?.hypervisor?.inspection)
-        try changes.note("report", rest, was: old?.rest)
-        try changes.note("requests", requests, was: old?.requests)
-        try changes.note("hypervisor", restOfHypervisor, was: old?.restOfHypervisor)
-        try changes.note("progress", progress, was: old?.progress)
-        try changes.note("proofs", new?.proofs, was: former?.proofs)
-        try changes.noteEach("firmware/", new?.firmware, was: former?.firmware)
-        try changes.noteEach(
+        try changes.add("report", rest, was: old?.rest)
+        try changes.add("requests", requests, was: old?.requests)
+        try changes.add("hypervisor", restOfHypervisor, was: old?.restOfHypervisor)
+        try changes.add("progress", progress, was: old?.progress)
+        try changes.add("proofs", new?.proofs, was: former?.proofs)
+        try changes.addEach("firmware/", new?.firmware, was: former?.firmware)
+        try changes.addEach(
             "check/",
             hypervisor?.standby.exceptions,
             was: old?.hypervisor?.standby.exceptions
         )
-        if running != old?.running { try changes.noteEach("guest/", guestsByKey, was: old?.guestsByKey) }
+        if running != old?.running { try changes.addEach("guest/", guestsByKey, was: old?.guestsByKey) }
         return changes.items
     }
 

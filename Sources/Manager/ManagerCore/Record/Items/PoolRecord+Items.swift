@@ -10,19 +10,19 @@ extension PoolRecord {
         String]
     {
         var changes = ItemChanges(coding: coding)
-        try changes.note("record", rest, was: old?.rest)
-        try changes.note("settings", settings, was: old?.settings)
-        try changes.note("released", released, was: old?.released)
-        try changes.note("mirrors", mirrors, was: old?.mirrors)
-        if ledger.entries != old?.ledger.entries { try changes.noteEach("line/", lines, was: old?.lines) }
+        try changes.add("record", rest, was: old?.rest)
+        try changes.add("settings", settings, was: old?.settings)
+        try changes.add("released", released, was: old?.released)
+        try changes.add("mirrors", mirrors, was: old?.mirrors)
+        if ledger.entries != old?.ledger.entries { try changes.addEach("line/", lines, was: old?.lines) }
         if ledger.outages != old?.ledger.outages {
-            try changes.noteEach("outage/", outages, was: old?.outages)
+            try changes.addEach("outage/", outages, was: old?.outages)
         }
-        try changes.note("failures", ledger.keptFailures, was: old?.ledger.keptFailures)
-        func note(_ name: String, _ new: VMEntry?, was former: VMEntry?) throws(RecordError) {
+        try changes.add("failures", ledger.keptFailures, was: old?.ledger.keptFailures)
+        func addEntry(_ name: String, _ new: VMEntry?, was former: VMEntry?) throws(RecordError) {
             let keys = Self.keys(of: name)
-            try changes.note(keys.state, new.map(state), was: former.flatMap { old?.state(of: $0) })
-            try changes.note(keys.needs, new?.needs, was: former?.needs)
+            try changes.add(keys.state, new.map(state), was: former.flatMap { old?.state(of: $0) })
+            try changes.add(keys.needs, new?.needs, was: former?.needs)
             guard new?.definitionHash != former?.definitionHash else { return }
             changes.items[keys.text] = new.flatMap { definitions[$0.definitionHash] } ?? ItemChanges.removed
         }
@@ -30,12 +30,12 @@ extension PoolRecord {
         var formers = (old?.vms ?? [])[...]
         for vm in vms {
             while let gone = formers.first?.name, gone < vm.name {
-                try note(gone, nil, was: formers.removeFirst())
+                try addEntry(gone, nil, was: formers.removeFirst())
             }
             let former = formers.first?.name == vm.name ? formers.removeFirst() : nil
-            if vm != former { try note(vm.name, vm, was: former) }
+            if vm != former { try addEntry(vm.name, vm, was: former) }
         }
-        for gone in formers { try note(gone.name, nil, was: gone) }
+        for gone in formers { try addEntry(gone.name, nil, was: gone) }
         return changes.items
     }
 
@@ -79,7 +79,7 @@ extension PoolRecord {
             }
             entries.updateValue(entry, forKey: name)
         }
-        takeVMs(of: old, replacing: entries, adding: texts)
+        replaceVMs(of: old, replacing: entries, adding: texts)
     }
 
     private static func keys(of name: String) -> (state: String, needs: String, text: String) {
@@ -97,7 +97,7 @@ extension PoolRecord {
 
     private var rest: PoolRecord {
         var rest = self
-        rest.takeVMs(of: nil, replacing: [:], adding: [:])
+        rest.replaceVMs(of: nil, replacing: [:], adding: [:])
         rest.settings = RecordSettings()
         rest.released = nil
         rest.mirrors = nil

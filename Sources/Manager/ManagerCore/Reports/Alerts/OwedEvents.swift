@@ -20,7 +20,7 @@ package struct OwedEvents: Sendable {
     }
 
     /// Removes all pending alerts, for the caller to send.
-    package mutating func takeAll() -> [EventReport] {
+    package mutating func consumeAll() -> [EventReport] {
         defer { events = [] }
         return events.map(\.event)
     }

@@ -90,7 +90,7 @@ struct PoolEvents: Sendable {
             wanted: wanted
         )
         // Ignore a drop that maintenance explains: each such host also lowers the required number by one.
-        guard let former = promise.take(present, after: Condition.Alert.settling, now: now),
+        guard let former = promise.update(present, after: Condition.Alert.settling, now: now),
             !present.isBroken, !former.isBroken, present.most < former.most,
             former.most - present.most > former.wanted - present.wanted
         else { return [] }

@@ -64,7 +64,7 @@ package struct IncidentLog: Sendable {
             inherited = mark
         case .sender(let problems):
             guard var incident = open ?? begin(problems, now, wallSeconds) else { return }
-            incident.take(problems, earlyNotes, wallSeconds)
+            incident.update(problems, earlyNotes, wallSeconds)
             if incident != open { incident.revision += 1 }
             open = incident
             inherited = nil
@@ -118,7 +118,7 @@ package struct IncidentLog: Sendable {
 }
 
 extension Incident {
-    fileprivate mutating func take(_ present: [Problem], _ news: [IncidentNote], _ wallSeconds: Int64) {
+    fileprivate mutating func update(_ present: [Problem], _ news: [IncidentNote], _ wallSeconds: Int64) {
         var unknown = Dictionary(present.map { ($0.key, $0) }) { first, _ in first }
         for index in problems.indices {
             guard var problem = unknown.removeValue(forKey: problems[index].key) else {
