@@ -34,7 +34,7 @@ class Debian(UserModeMachine):
 
     def type(self, commands):
         (self.root / "commands").write_text(commands)
-        return self.shell("chroot /mnt sh -e /commands")
+        return self.shell("chroot /mnt /bin/sh -e /commands")
 
 
 def block(beginning):

@@ -208,7 +208,7 @@ def test_a_monitor_that_has_stopped_polling_is_reported(pool):
     with open(pool.root / "xapi.lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         within(100, "status reports it", lambda: pool.cli("lab1", "status", code=3, says="xe-toolstack-restart"), every=3)
-        pool.expect_messages("CRITICAL_CONDITION", "HA monitor on the coordinator lab1 has not asked")
+        pool.expect_messages("CRITICAL_CONDITION", "Host lab1: XAPI's HA monitor on this host, the coordinator, has not asked")
     within(30, "the condition ends", lambda: pool.cli("lab1", "status"))
 
 

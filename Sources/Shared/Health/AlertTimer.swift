@@ -21,7 +21,7 @@ package struct AlertTimer: Sendable {
     private var count = 0
     private let reportsErrors: Bool
 
-    /// With `reportsErrors`, every error is reported once it has lasted for `Alert.timeout`, whatever its alert.
+    /// With `reportsErrors`, every error is reported after `Alert.timeout`, whatever its own alert.
     package init(reportsErrors: Bool = false) { self.reportsErrors = reportsErrors }
 
     /// The conditions that were reported and have not ended, oldest first.

@@ -320,7 +320,7 @@ extension Condition.Kind {
         Self(
             .xapiMonitorStalled,
             .critical,
-            "XAPI's HA monitor on the coordinator {host} has not asked for the live hosts for over a minute",
+            "XAPI's HA monitor on {host}, the coordinator, has not asked for the live hosts for over a minute",
             consequence: "No VM is restarted when its host fails.",
             remedy: "Unless XAPI is still restarting VMs, run 'xe-toolstack-restart' on {host}."
         ),

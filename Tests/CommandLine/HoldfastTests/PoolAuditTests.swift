@@ -17,7 +17,7 @@ struct PoolAuditTests {
         ])
         #expect(
             hosts.conditions.map { $0.text() } == [
-                "the hosts' time zones differ: UTC+1/UTC+2 on a and c; UTC+5:30 on b"
+                "the hosts' time zones differ: UTC+1/UTC+2 on a, c; UTC+5:30 on b"
             ]
         )
     }

@@ -1,4 +1,3 @@
-import FoundationEssentials
 import LinuxPlatform
 
 /// A guest keeps the QEMU that started it, while libvirt reports only the installed one.
@@ -12,7 +11,7 @@ extension Emulator {
         var byInode: [UInt64: [Int]] = [:]
         return domains().compactMap { process(of: $0) }.reduce(into: [:]) { found, process in
             let path = "/proc/\(process.pid)/exe"
-            let target = try? FileManager.default.destinationOfSymbolicLink(atPath: path)
+            let target = Folder.target(ofLink: path)
             guard target?.hasSuffix(" (deleted)") == true, let inode = try? FileStatus.of(path).inode else {
                 return
             }

@@ -130,7 +130,7 @@ package enum GuestJob: String, Codable, Sendable, CustomStringConvertible {
 package struct EmulatorSetup: Codable, Hashable, Sendable {
     package var user: UInt32
     package var group: UInt32
-    /// libvirt gives each image to that user when a guest starts or arrives: `dynamic_ownership` in qemu.conf.
+    /// libvirt gives each image to that user when a guest starts or arrives (`dynamic_ownership`).
     package var changesOwners: Bool
     /// The security driver that confines guests, such as `apparmor`; nil if there is none.
     package var securityDriver: String?

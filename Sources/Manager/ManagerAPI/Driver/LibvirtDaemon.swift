@@ -1,5 +1,5 @@
 /// The daemon that runs libvirt's QEMU driver; its unit and its configuration file have the same name.
-package enum LibvirtDaemon: String, Codable, Sendable {
+package enum LibvirtDaemon: String, CaseIterable, Codable, Sendable {
     case libvirtd
     /// One of the modular daemons, which are the default on EL.
     case virtqemud

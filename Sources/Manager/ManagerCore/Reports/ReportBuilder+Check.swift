@@ -8,9 +8,7 @@ extension ReportBuilder {
     package func check(_ name: String?) -> PoolCheckReport {
         var report = PoolCheckReport()
         report.versions = view.hypervisorVersions
-        report.emulators = liveset.rows.reduce(into: [String: EmulatorSetup]()) { all, row in
-            all[self.name(row)] = reports[row]?.hypervisor?.inspection.emulator
-        }
+        report.emulators = emulators
         guard let record else { return report }
         var transaction = transaction(record)
         transaction.recordFirmware()
@@ -76,6 +74,11 @@ extension ReportBuilder {
             report.findings += StorageFindings.about(vm.name, disks: vm.needs?.storages ?? [], facts: facts)
         }
         return report
+    }
+
+    /// By host.
+    private var emulators: [String: EmulatorSetup] {
+        liveset.rows.reduce(into: [:]) { $0[name($1)] = reports[$1]?.hypervisor?.inspection.emulator }
     }
 
     /// What the verdicts on the hosts mean for one VM.

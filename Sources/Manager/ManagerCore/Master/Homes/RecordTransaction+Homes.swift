@@ -268,8 +268,8 @@ extension PoolRecord {
         case .autostart: update(name) { $0.ownership.autostarts = true }
         case .lostCheckpoints(let names):
             log(
-                "its next backup must be a full one: the checkpoints or bitmaps \(names.prefix(10).joined(separator: ", ")) did"
-                    + " not survive the end of its emulator, and were dropped",
+                "its next backup must be a full one: the checkpoints or bitmaps"
+                    + " \(names.prefix(10).joined(separator: ", ")) did not survive the end of its emulator, and were dropped",
                 event: .checkpointsLost
             )
         }
