@@ -33,7 +33,7 @@ BuildRequires:  pkgconfig(libzstd)
 BuildRequires:  pkgconfig(libmicrohttpd)
 BuildRequires:  pkgconfig(libnfs)
 BuildRequires:  pkgconfig(libsystemd)
-BuildRequires:  pkgconfig(libvirt)
+BuildRequires:  pkgconfig(libvirt) >= 8.9.0
 BuildRequires:  pkgconfig(libxml-2.0)
 BuildRequires:  pkgconfig(mount)
 BuildRequires:  pkgconfig(tomlplusplus)
@@ -42,6 +42,7 @@ Requires(post): systemd
 Requires:       curl
 Requires:       iproute
 Requires:       nftables
+Requires:       (policycoreutils if selinux-policy)
 
 %description
 Holdfast restarts virtual machines on another host when their host fails. It
@@ -50,7 +51,8 @@ The package starts nothing until you run "holdfast pool create" or
 "holdfast pool join".
 
 UNTESTED: this package is meant for EL 9 and 10, but its authors have neither
-built nor run it there. It has no SELinux policy.
+built nor run it there. Its SELinux module has run only with the reference
+policy.
 
 %package ceph
 Summary:        Ceph support of Holdfast

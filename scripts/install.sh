@@ -82,6 +82,7 @@ install_files() {
     install -D -m 644 -t "$root/lib/udev/rules.d" integrations/udev/59-holdfast-mirrors.rules
     install -D -m 644 integrations/firewall/holdfast.ufw "$ufw_profile"
     install -D -m 644 integrations/firewall/holdfast.xml "$firewalld_service"
+    install -D -m 644 -t "$root/share/selinux/packages" integrations/selinux/holdfast.cil
     install -D -m 755 packaging/package-step "$root/libexec/holdfast/package-step"
     install -D -m 644 systemd/sysusers.d/holdfast.conf "$root/lib/sysusers.d/holdfast.conf"
     # Every alert links to its section of alerts.md, wherever a distribution puts the other documents.
@@ -108,8 +109,9 @@ tell_system() {
     if command -v journalctl >/dev/null; then journalctl --update-catalog 2>/dev/null || true; fi
     if [ -d /run/systemd/system ]; then
         systemctl daemon-reload || true
-        "$root/libexec/holdfast/package-step" announce-hook
     fi
+    # This also makes libvirt look for the hook.
+    "$root/libexec/holdfast/package-step" load-policy
 }
 
 remove_files() {
@@ -124,7 +126,7 @@ remove_files() {
     rm -f "$root"/libexec/holdfast/{package-step,holdfast-ceph,drbd-handler}
     rmdir "$root/libexec/holdfast" 2>/dev/null || true
     rm -f "$root/lib/sysusers.d/holdfast.conf" "$root/lib/systemd/catalog/holdfast.catalog"
-    rm -f "$root/lib/udev/rules.d/59-holdfast-mirrors.rules"
+    rm -f "$root/lib/udev/rules.d/59-holdfast-mirrors.rules" "$root/share/selinux/packages/holdfast.cil"
     for file in docs/reference/man/*.[1-8]; do rm -f "$root/share/man/man${file##*.}/$(basename "$file")"; done
     rm -f "$root"/share/holdfast/{holdfast.rules.yml,holdfast.dashboard.json,alerts.md}
     rmdir "$root/share/holdfast" 2>/dev/null || true
@@ -144,6 +146,7 @@ case $verb in
             echo "uninstall: holdfastd runs here. Leave the pool first: 'holdfast host maintenance on', then stop the unit." >&2
             exit 1
         fi
+        [ -n "$destdir" ] || packaging/package-step unload-policy
         remove_files
         if [ -z "$destdir" ] && plugin=$(sos_plugin) && [ ! -e "$plugin" ]; then rm -f "$plugin"; fi
         echo "uninstall: done. $sysconfdir/holdfast and /var/lib/holdfast are left as they are."

@@ -147,4 +147,4 @@ def test_watchdog_pause(pool):
     """A guest that its watchdog device has paused is alerted."""
     guest = Guest(pool, "hung", "<watchdog model='ib700' action='pause'/>").start("lab2")
     guest.virsh("qemu-monitor-command", "--hmp", "o/b 0x443 0x0e")
-    within(60, "the pause is alerted", lambda: pool.alerted("machine-down", "hung is protected and is paused by its hypervisor"))
+    within(60, "the pause is alerted", lambda: pool.alerted("machine-down", "hung is paused by its hypervisor"))

@@ -1,12 +1,13 @@
 """The export, the mount and the bridge of docs/start/one-host-to-a-pool.md as printed, with Debian's own units and nfsd."""
 
+import base64
 import re
 import time
 
 import pytest
 
 from lab import TREE, run, within
-from lab.debian import nfs_system, overlay
+from lab.debian import nfs_system
 from lab.linux import make_initrd
 from lab.machines import SHELL, Bench, UserModeMachine
 
@@ -14,18 +15,16 @@ pytestmark = [pytest.mark.kernel, pytest.mark.pool(kind=Bench), pytest.mark.need
 
 
 class Debian(UserModeMachine):
-    """systemd on a root of this machine. `prepare` runs before it."""
+    """systemd on a disk of its own. `prepare` runs before it."""
 
     network = "10.0.0."
 
-    def __init__(self, pool, name, number, prepare, *options):
-        overlay(nfs_system(), root := pool.work / name)
-        (root / "etc/systemd/system/systemd-firstboot.service").symlink_to("/dev/null")
-        (root / "export").mkdir()
-        (boot := pool.work / f"{name}-boot").mkdir()
-        script = f"exec sh -c 'mount -t hostfs -o {root} none /mnt; {prepare}; ({SHELL}) & exec chroot /mnt /lib/systemd/systemd'"
-        self.root = root
-        super().__init__(pool, name, number, make_initrd(boot, script, "crc32c_generic nfsd nfsv4 bridge", [], kernel="uml"), *options)
+    def __init__(self, pool, name, number, prepare):
+        (boot := pool.work / name).mkdir()
+        run("mke2fs", "-q", "-t", "ext4", "-d", nfs_system(), disk := boot / "root.img", "1G")
+        script = f"""exec sh -c 'mount -t ext4 /dev/ubda /mnt; {prepare}
+            ln -sf /dev/null /mnt/etc/systemd/system/systemd-firstboot.service; ({SHELL}) & exec chroot /mnt /lib/systemd/systemd'"""
+        super().__init__(pool, name, number, make_initrd(boot, script, "crc32c_generic nfsd nfsv4 bridge", [], kernel="uml"), f"ubd0={disk}")
 
     def wait_for_boot(self):
         """A mount that still waits for its server does not hold the boot up."""
@@ -33,8 +32,7 @@ class Debian(UserModeMachine):
         within(200, f"{self.name} has booted", lambda: self.shell("chroot /mnt systemctl is-active multi-user.target"), every=3)
 
     def type(self, commands):
-        (self.root / "commands").write_text(commands)
-        return self.shell("chroot /mnt /bin/sh -e /commands")
+        return self.shell(f"echo {base64.b64encode(commands.encode()).decode()} | base64 -d | chroot /mnt /bin/sh -e && sync")
 
 
 def block(beginning):
@@ -45,15 +43,13 @@ def block(beginning):
 
 
 def test_the_disks_are_mounted_when_the_nas_comes_last(pool):
-    run("mke2fs", "-q", "-t", "ext4", disk := pool.work / "export.img", "64M")
-    nas = Debian(pool, "nas", 10, "ip address add 10.0.0.10/24 dev eth0; mount -t ext4 /dev/ubda /mnt/export", f"ubd0={disk}")
+    nas = Debian(pool, "nas", 10, "ip address add 10.0.0.10/24 dev eth0")
     host = Debian(pool, "host1", 1, "ip link set eth0 name eno1")
     nas.wait_for_boot()
     nas.type(block("# on the NFS server"))
     host.wait_for_boot()
-    (host.root / "etc/network/interfaces").write_text(block("auto br0"))
-    host.type("ifup br0\n" + block("/etc/fstab"))
-    nas.type("echo disk >/export/vms/web.img; sync")
+    host.type(f"cat >/etc/network/interfaces <<END\n{block('auto br0')}END\nifup br0\n{block('/etc/fstab')}")
+    nas.type("echo disk >/export/vms/web.img")
     assert host.type("ls /srv/vms /sys/class/net/br0/brif").split()[1::2] == ["web.img", "eno1"]
 
     for machine in nas, host:

@@ -42,9 +42,8 @@ def quick_start():
             for number in ("123" if where == "every host" else re.findall(r"host(\d)", where)) for command in block.splitlines()]
 
 
-def type_in(site, steps, check=True):
+def type_in(site, steps, check=True, token=None):
     """Types each command at a terminal, gives the token if it asks, and answers its question with yes. Returns what the last one prints."""
-    token = None
     for number, command in steps:
         if isinstance(site, MachineSite) and command.startswith("holdfast vm"):
             site.calm_down()
@@ -84,8 +83,8 @@ def wait_until_whole(site):
         within(PATIENCE, f"{host.hostname} finds the pool whole", lambda: host.run("holdfast", "status"), every=5)
 
 
-def follow_the_readme(site):
-    (*setup, look), (first, *others) = quick_start(), site.hosts
+def follow_the_readme(site, steps=None):
+    (*setup, look), (first, *others) = steps or quick_start(), site.hosts
     assert all(sum(step[0] == number and step[1].startswith("holdfast") for step in [*setup, look]) <= 4 for number in (1, 2, 3))
     type_in(site, setup)
     assert expect_writes(site.hosts, 1) is first

@@ -167,7 +167,7 @@ extension Condition {
         case vmOffBridge = "vm-off-bridge"
         case ruleBroken = "rule-broken"
         case overCommitted = "over-committed"
-        case noRoom = "no-room"
+        case noCapacity = "no-capacity"
         case noVMProtected = "no-vm-protected"
         case noRoomReserved = "no-room-reserved"
         case rackNotTolerated = "rack-not-tolerated"

@@ -175,7 +175,7 @@ package struct NetworkReport: Codable, Sendable, Equatable {
 /// Why heartbeats did not leave a host, and how many; each counts once for each peer.
 package struct NotSentReport: Codable, Sendable, Equatable {
     /// The socket had no room for more: peers may not have heard this host.
-    package var noRoom = 0
+    package var bufferFull = 0
     /// The peer was unreachable: interface down, address gone or no route.
     package var noRoute = 0
     /// The kernel gave another error.

@@ -1292,7 +1292,7 @@ extension Condition.Kind {
             )
         ),
         Self(
-            .noRoom,
+            .noCapacity,
             .error,
             "the pool has no room to lose another host",
             consequence: "Some protected VMs would stay down after a host failure.",

@@ -19,7 +19,7 @@ package enum PlainWords {
     /// A message of the log as a sentence: without clause ids, and with a full stop.
     ///
     /// Names of hosts, VMs and settings keep their spelling, so only common first words get a capital.
-    package static func sentence(_ message: String) -> String {
+    package static func sentenceCase(_ message: String) -> String {
         var text = withoutClauses(message)
         let common: Set<Substring> = [
             "a", "the", "this", "no", "one", "high", "heartbeat", "watchdog", "statefile",

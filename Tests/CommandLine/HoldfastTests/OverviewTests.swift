@@ -247,6 +247,6 @@ struct OverviewTests {
 
     @Test("clause ids go, and names and addresses stay")
     func plain() {
-        #expect(PlainWords.sentence("lab1 waits at [fd00::1] [INC-2]") == "lab1 waits at [fd00::1].")
+        #expect(PlainWords.sentenceCase("lab1 waits at [fd00::1] [INC-2]") == "lab1 waits at [fd00::1].")
     }
 }

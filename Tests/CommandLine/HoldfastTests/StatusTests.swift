@@ -68,7 +68,7 @@ struct StatusTests {
     func notSent() {
         var report = SampleReports.healthy()
         var notSent = NotSentReport()
-        notSent.noRoom = 12
+        notSent.bufferFull = 12
         report.networks[0].notSent = notSent
         let text = StatusText(report).text
         #expect(text.contains("12 heartbeats not sent: the send buffer was full"))

@@ -4,13 +4,13 @@
 # disk would cost a whole processor. All data lies outside the code's page, where QEMU would check each write.
 
     .code16
-    .set RING, 0x8000                   # 256 descriptors, of which three are used
+    .set RING, 0x8000                   # the last 256 descriptors; only the first three of the queue are used
     .set OFFERED, RING + 0x1002         # how many requests the guest has made,
     .set FINISHED, RING + 0x2002        # and how many the disk has answered
-    .set REQUEST, RING + 0x3000
+    .set REQUEST, RING + 0x5000
     .set RESULT, REQUEST + 16
     .set SECTOR, REQUEST + 512
-    .set IO_QUEUE, 8; .set IO_NOTIFY, 16; .set IO_STATUS, 18; .set IO_INTERRUPT, 19
+    .set IO_QUEUE, 8; .set IO_QUEUE_SIZE, 12; .set IO_NOTIFY, 16; .set IO_STATUS, 18; .set IO_INTERRUPT, 19
 
 start:
     cli
@@ -21,7 +21,7 @@ start:
     mov %ax, %ss
     mov $0x7000, %sp
     mov $RING, %di
-    mov $0x4000, %cx
+    mov $0x6000, %cx
     rep stosb
     movw $REQUEST, RING
     movb $16, RING + 8
@@ -56,8 +56,18 @@ start:
     mov $(CACHES << 1), %ah
     mov $0, %al
     out %eax, %dx
+    # QEMU 10.0.13 makes the queue 1,024 entries long, instead of 256. The queue then begins earlier, and so do the descriptors.
+    lea IO_QUEUE_SIZE(%bp), %dx
+    in %dx, %ax
+    shl $4, %ax
+    mov $(RING + 0x1000), %di
+    sub %ax, %di
+    mov %di, %ax
+    mov $RING, %si
+    mov $48, %cx
+    rep movsb
+    shr $12, %ax
     lea IO_QUEUE(%bp), %dx
-    mov $(RING >> 12), %ax
     out %eax, %dx
     lea IO_STATUS(%bp), %dx
     mov $7, %al

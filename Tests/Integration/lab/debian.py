@@ -11,6 +11,7 @@ from lab.commands import TREE, run
 CACHE = Path(os.environ.get("HOLDFAST_LAB_CACHE", "/var/cache/holdfast-lab"))
 # Programs that were built here need this machine's C library.
 RELEASE = "trixie" if "trixie" in Path("/etc/os-release").read_text() else "bookworm"
+MODULAR_DAEMONS = "virt{qemu,network,storage,secret,nodedev,nwfilter}d"
 
 
 def remove(folder):
@@ -102,6 +103,13 @@ def host_system(root):
 
 
 @cached
+def nfs_system(root):
+    """The base system with an NFS client and server, and Debian's tools for a bridge."""
+    run("cp", "-a", base_system(), root)
+    install(root, "nfs-kernel-server nfs-common ifupdown bridge-utils")
+
+
+@cached
 def libvirt_system(root):
     """A Debian 13 with what a host has before Holdfast comes: libvirt, virt-install and an SSH server."""
     run("unshare", "--mount", "debootstrap", "--variant=minbase", "trixie", root, timeout=3600)
@@ -126,6 +134,73 @@ def machine_system(root):
     (folder / "conf.d/lab").write_text("MODULES=list\n")
     (folder / "modules").write_text("virtio_pci\nvirtio_blk\next4\ncrc32c_generic\n")
     install(root, "linux-image-amd64 initramfs-tools udev apparmor nfs-kernel-server drbd-utils lvm2")
+
+
+@cached
+def firewalled_system(root):
+    """A libvirt host with firewalld and ufw. Neither is enabled."""
+    run("cp", "-a", libvirt_system(), root)
+    install(root, "firewalld ufw")
+    inside(root, "systemctl", "disable", "firewalld")
+
+
+@cached
+def backports_system(root):
+    """A libvirt host whose folder /opt/backports has the packages of the newest QEMU for Debian 13."""
+    run("cp", "-a", libvirt_system(), root)
+    add_source(root, "deb", "trixie-backports")
+    inside(root, "sh", "-ec", """apt-get install -y --download-only --no-install-recommends -t trixie-backports qemu-system-x86 qemu-utils
+        mkdir /opt/backports; mv /var/cache/apt/archives/*.deb /opt/backports""")
+
+
+@cached
+def modular_daemons(folder):
+    """The programs and units that Debian's source package of libvirt builds, and that its binary packages leave out."""
+    run("cp", "-a", libvirt_system(), root := folder.with_suffix(".build"))
+    try:
+        add_source(root, "deb-src", "trixie")
+        install(root, "dpkg-dev gcc libc6-dev meson pkgconf gettext xsltproc libxml2-utils python3-docutils libglib2.0-dev libgnutls28-dev "
+                      "libxml2-dev libtirpc-dev libjson-c-dev libudev-dev libpciaccess-dev libnl-3-dev libnl-route-3-dev")
+        # They load the drivers and libraries of the installed packages.
+        inside(root, "bash", "-ec", f"""cd /root; apt-get source libvirt
+            meson setup build libvirt-*/ --prefix=/usr --sysconfdir=/etc --localstatedir=/var -Drunstatedir=/run -Dinitconfdir=/etc/default \\
+                -Ddebug=false -Doptimization=0 -Dauto_features=disabled -Dinit_script=systemd -D{{polkit,json_c,udev,pciaccess,libnl}}=enabled \\
+                -Ddriver_{{remote,libvirtd,qemu,network,secrets}}=enabled -Dstorage_dir=enabled -Dqemu_{{user,group}}=libvirt-qemu >/dev/null
+            cd build; ninja --quiet src/{MODULAR_DAEMONS}
+            mkdir /built; cp src/{MODULAR_DAEMONS}{{,.service,.socket,-ro.socket,-admin.socket}} /built""")
+        (root / "built").rename(folder)
+    finally:
+        remove(root)
+
+
+@cached
+def modular_system(root):
+    """A libvirt host without libvirtd. As on EL, virtqemud starts at boot, and the other daemons when their sockets are used."""
+    run("cp", "-a", libvirt_system(), root)
+    for file in modular_daemons().iterdir():
+        shutil.copy(file, root / ("usr/lib/systemd/system" if file.suffix else "usr/sbin"))
+    inside(root, "bash", "-ec", f"""old=$(echo libvirtd{{.service,.socket,-ro.socket,-admin.socket}}); systemctl disable $old; systemctl mask $old
+        rm /usr/sbin/libvirtd; systemctl enable virtqemud.service {MODULAR_DAEMONS}.socket""")
+
+
+@cached
+def old_libvirt_system(root):
+    """A Debian 11 with its libvirt 7.0."""
+    run("unshare", "--mount", "debootstrap", "--variant=minbase", "bullseye", root, timeout=3600)
+    install(root, "libvirt-daemon qemu-system-x86")
+
+
+@cached
+def selinux_system(root):
+    """A libvirt host with an NFS client and Debian's reference policy."""
+    run("cp", "-a", libvirt_system(), root)
+    install(root, "udev kmod nfs-common ovmf selinux-policy-default policycoreutils")
+
+
+def add_source(root, kind, suite):
+    mirror = (root / "etc/apt/sources.list").read_text().split()[1]
+    (root / "etc/apt/sources.list.d/lab.list").write_text(f"{kind} {mirror} {suite} main\n")
+    reach_mirror(root)
 
 
 def install_the_rest(root):

@@ -15,20 +15,26 @@ from lab import happens, run, within
 from lab.commands import shared_mount
 from lab.containers import Containers
 from lab.counting_guest import boot_sector
-from lab.debian import ceph_system, inside, libvirt_system, machine_system, reach_mirror, remove
-from lab.machines import SHELL, Bench, Machine
+from lab.debian import ceph_system, inside, install, install_holdfast, libvirt_system, machine_system, reach_mirror, remove, selinux_system
+from lab.linux import kernel_folder
+from lab.machines import SHELL, Bench, Machine, UserModeMachine, start_ganesha
 from lab.nfs.server import ganesha
 
 REPOSITORY = "/opt/holdfast-apt"
 
 
 def make_template(system, root, packages):
-    """Copies a system. The packages are then in /root and in REPOSITORY."""
+    """Copies a system. The packages are then in /root and in REPOSITORY. A directory of programs is installed instead."""
     run("cp", "-a", system, root, timeout=1800)
-    shutil.copytree(packages, root / REPOSITORY[1:], ignore=shutil.ignore_patterns("*dbgsym*"))
-    run("cp", "-l", *(root / REPOSITORY[1:]).glob("*.deb"), root / "root")
-    reach_mirror(root)
-    inside(root, "sh", "-c", "apt-get install -y --download-only /root/holdfast_*.deb")
+    if (packages / "holdfastd").exists():
+        install(root, "curl nftables")
+        install_holdfast(packages, root)
+        inside(root, "systemd-sysusers")
+    else:
+        shutil.copytree(packages, root / REPOSITORY[1:], ignore=shutil.ignore_patterns("*dbgsym*"))
+        run("cp", "-l", *(root / REPOSITORY[1:]).glob("*.deb"), root / "root")
+        reach_mirror(root)
+        inside(root, "sh", "-c", "apt-get install -y --download-only /root/holdfast_*.deb")
     (root / "etc/resolv.conf").write_text("")
     (root / "etc/hosts").write_text("127.0.0.1 localhost\n")
     (root / "etc/machine-id").write_text("")
@@ -53,8 +59,8 @@ class ContainerSite(Containers):
 
     network, hostname, system = "10.0.0.", "host", staticmethod(libvirt_system)
 
-    def start(self, packages):
-        make_template(self.system(), template := self.work / "template", packages)
+    def start(self, packages, system=None):
+        make_template((system or self.system)(), template := self.work / "template", packages)
         for name in "export", "disks":
             (self.work / name).mkdir()
         # A guest migrates only if its disk is on a file system that is known as shared.
@@ -148,21 +154,25 @@ class MachineSite(Bench):
                        "After=sys-subsystem-net-devices-eth0.device\n[Service]\nType=oneshot\nRemainAfterExit=yes\n"
                        "ExecStart=ip address replace ${ADDRESS}/24 dev eth0\nExecStart=ip link set eth0 up",
         "lab-shell": "After=multi-user.target\n[Service]\nExecStart=/bin/sh /etc/lab-shell"}
+    system = staticmethod(machine_system)
 
     def make_image(self, packages):
-        make_template(machine_system(), root := self.work / "template", packages)
+        make_template(self.system(), root := self.work / "template", packages)
         (root / "etc/hostname").unlink()
         (root / "etc/lab-shell").write_text(SHELL)
         for name, text in self.UNITS.items():
             (root / f"etc/systemd/system/{name}.service").write_text(f"[Unit]\n{text}\n[Install]\nWantedBy=multi-user.target\n")
         inside(root, "systemctl", "enable", *self.UNITS)
-        inside(root, "systemctl", "disable", "nfs-server")
         # Each of these would take an emulated machine a minute. libvirt's AppArmor profiles stay.
         inside(root, "sh", "-ec", """cd /var/cache/apt; ! ls archives/*.deb || dpkg -i archives/*.deb; rm -rf *.bin /var/lib/apt/lists/*
-            grep -ls 'flags=(unconfined' /etc/apparmor.d/* | xargs rm; rm /usr/bin/qemu-system-i386
+            grep -ls 'flags=(unconfined' /etc/apparmor.d/* | xargs -r rm; rm /usr/bin/qemu-system-i386
             systemctl mask getty.target ldconfig systemd-hwdb-update systemd-journal-catalog-update e2scrub_reap""")
+        self.adapt(root)
         run("mke2fs", "-q", "-t", "ext4", "-d", root, self.work / "root.img", "6G", timeout=1800)
         remove(root)
+
+    def adapt(self, root):
+        inside(root, "systemctl", "disable", "nfs-server")
 
     def start(self, packages):
         self.make_image(packages)
@@ -184,3 +194,51 @@ class MachineSite(Bench):
             return float(re.search(r"avg10=(\S+)", host.shell("cat /proc/pressure/cpu"))[1]) < 40
         time.sleep(10)  # The average lags by so much.
         print("calm:", happens(300, lambda: all(map(is_calm, self.hosts)), every=10))
+
+
+class SELinuxMachine(UserModeMachine):
+    """Debian 13 with systemd on user-mode Linux, whose kernel enforces the policy. Its watchdog is softdog."""
+
+    network, megabytes, boot_seconds, make_key = "10.0.0.", 1536, 900, DebianMachine.make_key
+
+    def __init__(self, site, name, number):
+        self.hostname = name
+        self.arguments = (f"ubda={site.work}/{name}.cow,{site.work}/root.img root=/dev/ubda rw enforcing=1 audit=1 log_buf_len=4M "
+                          "sysctl.kernel.printk_ratelimit=0 "
+                          f"systemd.hostname={name} systemd.setenv=ADDRESS={self.network}{number} systemd.default_timeout_start_sec=900")
+        super().__init__(site, name, number, site.work / "no-initrd")
+
+
+class SELinuxSite(MachineSite):
+    """Three hosts with Debian's reference policy. nfs-ganesha serves the statefile and /srv."""
+
+    needs, system = (*Bench.needs, "debootstrap", "mke2fs"), staticmethod(selinux_system)
+
+    def adapt(self, root):
+        run("cp", "-a", kernel_folder("uml") / "lib/modules", root / "usr/lib")
+        # The shell gets the context and the terminal of a login by root.
+        (root / "etc/lab-login").write_text(SHELL)
+        (root / "etc/lab-shell").write_text("chcon -t user_tty_device_t /dev/ttyS1\n"
+                                            "exec runcon unconfined_u:unconfined_r:unconfined_t:s0-s0:c0.c1023 sh /etc/lab-login\n")
+        (root / "etc/modules-load.d/lab.conf").write_text("softdog\n")
+        (root / "etc/fstab").write_text("10.0.0.10:/disks/vms /srv nfs vers=4.1 0 0\n")
+        # These machines have no firmware that could give them a UUID.
+        (root / "etc/libvirt/libvirtd.conf").write_text('host_uuid_source = "machine-id"\n')
+        inside(root, "sh", "-ec", """depmod $(ls /usr/lib/modules)
+            setfiles -F -e /proc /etc/selinux/default/contexts/files/file_contexts /; rm -f /.autorelabel""")
+
+    def start(self, packages):
+        self.make_image(packages)
+        (self.work / "no-initrd").touch()
+        run("ip", "-n", self.switch, "address", "add", "10.0.0.10/24", "dev", "br-mgmt")
+        export = start_ganesha(self)
+        for name in "holdfast", "vms":
+            (export / name).mkdir()
+        self.statefile = f"nfs://10.0.0.10{export}/holdfast"
+        self.hosts = [SELinuxMachine(self, f"host{number}", number) for number in (1, 2, 3)]
+        for host in self.hosts:
+            host.make_key()
+            # Only an emulated processor needs the second one.
+            host.run("setsebool", "-P", "virt_use_nfs=on", "virt_use_execmem=on")
+        make_vm(self.hosts[0], "web")
+        return self

@@ -59,7 +59,7 @@ struct Overview: Codable, Equatable {
         warnings = conditions.filter {
             $0.severity == .warning && pool.managers?.acknowledged.contains($0.code) != true
         }
-        .map { PlainWords.sentence($0.message(for: report.host)) }
+        .map { PlainWords.sentenceCase($0.message(for: report.host)) }
         add(conditions.filter(\.severity.reducesProtection), viewer: report.host)
         guard report.phase == .member, !report.isHAOff, let list = pool.vms else { return }
         gate = Self.gate(report)
@@ -75,7 +75,7 @@ struct Overview: Codable, Equatable {
             let shown = same.prefix(Self.shownCount)
             // Leave maintenance out; the headline and the table of hosts show it.
             if code != .ownMaintenance && code != .hostInMaintenance {
-                problems += shown.map { PlainWords.sentence($0.message(for: viewer)) }
+                problems += shown.map { PlainWords.sentenceCase($0.message(for: viewer)) }
             }
             let rest = same.dropFirst(Self.shownCount).map(\.subject.name)
             if !rest.isEmpty { problems.append("The same goes for \(PlainWords.list(rest)).") }

@@ -113,8 +113,8 @@ struct StatusText {
         }
         if let error = network.error { parts.append(ink.bad(error)) }
         if !network.isOpen { parts.append(ink.bad("socket not open")) }
-        if let notSent = network.notSent, notSent.noRoom > 0 {
-            parts.append(ink.warning("\(notSent.noRoom) heartbeats not sent: the send buffer was full"))
+        if let notSent = network.notSent, notSent.bufferFull > 0 {
+            parts.append(ink.warning("\(notSent.bufferFull) heartbeats not sent: the send buffer was full"))
         }
         return parts.joined(separator: ", ")
     }

@@ -273,7 +273,7 @@ extension DaemonFacts {
             let figures = counters.figures
             networks[index].openError = figures.openError
             networks[index].lastSendError = figures.lastSendError
-            networks[index].notSent.noRoom = figures.full
+            networks[index].notSent.bufferFull = figures.full
             networks[index].notSent.noRoute = figures.unreachable
             networks[index].notSent.failed = figures.failed
         }

@@ -109,8 +109,8 @@ struct SuccessorSearch: Sendable {
 
     /// The nearest folders come first.
     private func roots(of path: String, _ disk: FileStatus) -> [String] {
-        let own = [path, Folder.resolved(path)].map(DiskImages.folder)
-        let above = own.map(DiskImages.folder).filter { folder in
+        let own = [path, Folder.resolved(path)].map(DiskImages.folder(of:))
+        let above = own.map(DiskImages.folder(of:)).filter { folder in
             (try? FileStatus.of(folder)).map { $0.filesystem == disk.filesystem } == true
         }
         let others = Set(known.filter { $0.use == .write }.map { DiskImages.folder(of: $0.path) }).sorted()

@@ -55,7 +55,7 @@ final class TrialRunner: Sendable {
     private let inspector: Inspector
     private let emulator: Emulator
     private let uri: String
-    private let directory: String
+    private let stateDirectory: String
     /// Whether libvirt runs on this host's files, and so can start emulators.
     private let isLocal: Bool
     let uuid: String
@@ -81,7 +81,7 @@ final class TrialRunner: Sendable {
         uri = address.uri
         isLocal = address.folders != nil
         self.monitor = monitor
-        self.directory = directory
+        stateDirectory = directory
         uuid =
             StandIn.uuidPrefix + String(TrialTimes.hash(address.migrationURI) | 1 << 63, radix: 16).suffix(12)
         waker = try Waker()
@@ -95,7 +95,7 @@ final class TrialRunner: Sendable {
 
     private func run() {
         // Without the file, every VM is tried again.
-        let bytes = (try? SmallFile.read("\(directory)/\(TrialRunner.fileName)", limit: 16 << 20)) ?? []
+        let bytes = (try? SmallFile.read("\(stateDirectory)/\(TrialRunner.fileName)", limit: 16 << 20)) ?? []
         let entries =
             (try? JSONDecoder().decode([String: TrialSchedule.Entry].self, from: Data(bytes))) ?? [:]
         shared.withLock { $0.schedule.entries = entries }
@@ -166,9 +166,9 @@ final class TrialRunner: Sendable {
     private func startTestDomain(_ tree: XMLTree, _ connection: LibvirtConnection) -> CheckResult {
         // A real start writes several files, so one free block is not enough.
         let name = "test-domain.data"
-        defer { try? SmallFile.remove(directory + "/" + name) }
+        defer { try? SmallFile.remove(stateDirectory + "/" + name) }
         do throws(SystemError) {
-            try WholeFile.write([[UInt8](repeating: 0xFF, count: 1 << 16)], as: name, in: directory)
+            try WholeFile.write([[UInt8](repeating: 0xFF, count: 1 << 16)], as: name, in: stateDirectory)
         } catch { return .failed(.cannotStartDomains(error: error.description)) }
         connection.removeStandIn()
         defer { connection.removeStandIn() }
@@ -265,7 +265,7 @@ final class TrialRunner: Sendable {
         }
         guard let data = try? JSONEncoder().encode(entries) else { return }
         // If this fails, the next run of the manager repeats the trial.
-        try? WholeFile.write([Array(data)], as: TrialRunner.fileName, in: directory)
+        try? WholeFile.write([Array(data)], as: TrialRunner.fileName, in: stateDirectory)
     }
 
     /// Checks the VM's real disks, because a stand-in's scratch disks cannot show a path to the wrong LUN.

@@ -128,7 +128,7 @@ extension MetricsText {
         for network in status.networks {
             let counts = network.notSent ?? NotSentReport()
             for (cause, count) in [
-                ("no-room", counts.noRoom), ("no-route", counts.noRoute), ("failed", counts.failed),
+                ("buffer-full", counts.bufferFull), ("no-route", counts.noRoute), ("failed", counts.failed),
             ] {
                 add(["network": network.name, "cause": cause], count)
             }

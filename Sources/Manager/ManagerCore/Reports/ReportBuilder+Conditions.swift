@@ -54,7 +54,7 @@ extension ReportBuilder {
         }
         guard liveset.poolState != .disabled else { return found + [Condition(.notChecked)] }
         found += silent.filter(liveset.canReport).sorted().map { Condition(.managerSilent, .host(name($0))) }
-        return found + ownFaults(now: now) + room(outlook)
+        return found + ownFaults(now: now) + capacity(outlook)
     }
 
     private func libvirtDown(on row: Int, _ error: String) -> Condition {
@@ -83,7 +83,7 @@ extension ReportBuilder {
         record != nil && view.hasReadAreas && liveset.isMember && liveset.poolState != .disabled
     }
 
-    private func room(_ outlook: PoolOutlook?) -> [Condition] {
+    private func capacity(_ outlook: PoolOutlook?) -> [Condition] {
         guard let outlook, knowsPool else { return [Condition(.notChecked)] }
         let answer = outlook.answer
         if outlook.isOvercommitted {
@@ -97,7 +97,7 @@ extension ReportBuilder {
         // A host that serves storage has a condition of its own.
         guard answer.breach?.isByStorage != true else { return [] }
         let isFull = answer.breach != nil && (answer.maxFailures == 0 || liveset.members.count == 1)
-        return isFull && liveset.rows.count > 1 ? [Condition(.noRoom)] : []
+        return isFull && liveset.rows.count > 1 ? [Condition(.noCapacity)] : []
     }
 
     private func departure(of vm: VMEntry) -> Condition {

@@ -57,7 +57,7 @@ struct ISCSIConnection: ~Copyable {
     }
 
     /// The library's last error message.
-    borrowing func lastWords() -> String {
+    borrowing func lastError() -> String {
         guard let text = unsafe iscsi_get_error(context) else { return "no reason given" }
         let words = unsafe String(cString: text)
         if words.isEmpty { return "no reason given" }

@@ -121,7 +121,7 @@ final class PortalPath {
     /// The library's last error message.
     var words: String {
         switch connection {
-        case .some(let connection): connection.lastWords()
+        case .some(let connection): connection.lastError()
         case nil: "closed"
         }
     }

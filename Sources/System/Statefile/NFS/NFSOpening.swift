@@ -196,7 +196,7 @@ struct NFSOpening {
         _ step: NFSStep,
         isQueued: Bool
     ) throws(NFSError) {
-        guard isQueued else { throw .disconnected(address, step, words: connection.lastWords()) }
+        guard isQueued else { throw .disconnected(address, step, words: connection.lastError()) }
         let start = BootClock().now()
         let deadline = max(deadline, start + requestTimeout)
         switch connection.wait(forFirst: 1, until: deadline) {
@@ -204,7 +204,7 @@ struct NFSOpening {
         case .timedOut:
             if step == .askingLimits { UnansweredSockets.keep(connection.socket) }
             throw .timedOut(address, step, after: max(deadline - start, .zero))
-        case .broken: throw .disconnected(address, step, words: connection.lastWords())
+        case .broken: throw .disconnected(address, step, words: connection.lastError())
         }
     }
 }

@@ -76,7 +76,7 @@ package struct NFSSession: ~Copyable {
         requestCount += 1
         guard let isQueued = unsafe connection?.queue(body) else { throw .closed(address) }
         guard isQueued else {
-            let words = connection?.lastWords() ?? ""
+            let words = connection?.lastError() ?? ""
             connection = nil
             throw .disconnected(address, step, words: words)
         }
@@ -98,7 +98,7 @@ package struct NFSSession: ~Copyable {
             connection = nil
             throw .timedOut(address, step, after: max(deadline - start, .zero))
         case .broken:
-            let words = connection?.lastWords() ?? ""
+            let words = connection?.lastError() ?? ""
             connection = nil
             throw .disconnected(address, step, words: words)
         }

@@ -78,7 +78,7 @@ struct RPCConnection: ~Copyable {
     borrowing func queue(_ body: (OpaquePointer) -> Int32) -> Bool { unsafe body(context) == 0 }
 
     /// The library's last error message.
-    borrowing func lastWords() -> String {
+    borrowing func lastError() -> String {
         guard let text = unsafe rpc_get_error(context), unsafe text.pointee != 0 else {
             // A request that the server denies has its reason only in the callback.
             for call in calls { if case .broken(let words) = call.end { return words } }
