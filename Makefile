@@ -70,14 +70,16 @@ mutants: deps  ## Break the protocol on purpose, and see that the proof notices
 fuzz: deps  ## Fuzz each decoder of outside bytes for ten minutes
 	@scripts/fuzz.sh
 
-lint:  ## Check the formatting and the documentation comments
-	swift format lint --strict --parallel --recursive Sources Tests
+lint:  ## Check the Swift, the Python and the shell scripts
+	@scripts/install-deps.sh --lint
+	@scripts/lint.sh
 
 format:  ## Format the sources in place
 	swift format format --in-place --parallel --recursive Sources Tests
 
-docs: tools  ## Build the documentation site in SCRATCH/site
+docs: tools  ## Print docs/reference/settings.md again, and build the site in SCRATCH/site
 	@scripts/install-deps.sh --docs
+	$(binaries)/holdfast-reference >docs/reference/settings.md
 	@scripts/site.sh $(binaries)
 
 bench: tools  ## Measure the simulator, the idle daemon and a flood of heartbeats

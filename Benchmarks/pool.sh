@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Sets up a lab pool of three hosts and measures its processes. Sourced by the benchmarks.
 
 lab_id=${HOLDFAST_LAB_ID:-bench}
@@ -9,6 +10,7 @@ hosts=(lab1 lab2 lab3)
 pool_up() {
     local binaries=$1 host deadline=$((SECONDS + 90))
     coproc lab { exec "$try_pool" "$binaries" "$lab_id" ${2:+"profile=$2"} ${3:+"statefile=$3"}; }
+    # shellcheck disable=SC2154  # coproc sets it.
     trap 'kill "$lab_PID"; wait' EXIT
     read -r _ <&"${lab[0]}" || { echo "bench: the lab did not come up" >&2; exit 1; }
     for host in "${hosts[@]}"; do

@@ -15,7 +15,7 @@ cd "$(dirname "$0")/.."
 . Benchmarks/pool.sh
 . Benchmarks/realtime.sh
 binaries=$(realpath "${1:?usage: Benchmarks/silence.sh BINARIES [SECONDS] [HOSTS] [PROFILE] [NETWORKS]}")
-seconds=${2:-1200} hosts=${3:-64} profile=${4:-default} networks=${5:-1}
+seconds=${2:-1200} host_count=${3:-64} profile=${4:-default} networks=${5:-1}
 [ "$(id -u)" -eq 0 ] || { echo "silence: skipped: it needs root for its namespaces" >&2; exit 2; }
 work=$(mktemp -d)
 declare -A process=()
@@ -29,7 +29,7 @@ end_host() {
 clear_away() {
     local host
     for host in "${!process[@]}"; do end_host "$host"; done
-    for host in switch $(seq "$hosts"); do ip netns del "hfs-$host" 2>/dev/null || true; done
+    for host in switch $(seq "$host_count"); do ip netns del "hfs-$host" 2>/dev/null || true; done
 }
 trap 'clear_away; rm -rf "$work"' EXIT
 
@@ -41,7 +41,7 @@ build() {
         echo "link add br$network type bridge stp_state 0 forward_delay 0 mcast_snooping 0"
         echo "link set br$network up"
     done | ip -n hfs-switch -batch -
-    for host in $(seq "$hosts"); do
+    for host in $(seq "$host_count"); do
         ip netns add "hfs-$host"
         for network in $(seq 0 $((networks - 1))); do
             echo "link add port$network-$host type veth peer name eth$network netns hfs-$host"
@@ -66,11 +66,11 @@ cut_power() {
 
 # measure BUFFER SECONDS: one row of the table.
 measure() {
-    local host start dead=$((hosts / 2))
+    local host start dead=$((host_count / 2))
     build
     start=$(($(date +%s) + 20))
-    for host in $(seq "$hosts"); do
-        ip netns exec "hfs-$host" "${realtime[@]}" "$binaries/holdfast-silence-check" own=$((host - 1)) hosts="$hosts" \
+    for host in $(seq "$host_count"); do
+        ip netns exec "hfs-$host" "${realtime[@]}" "$binaries/holdfast-silence-check" own=$((host - 1)) hosts="$host_count" \
             networks="$networks" profile="$profile" buffer="$1" from="$start" until=$((start + $2)) >"$work/$host" &
         process[$host]=$!
     done
@@ -81,7 +81,7 @@ measure() {
     done
     process=()
     clear_away
-    for host in $(seq $((dead + 1)) "$hosts"); do cat "$work/$host"; done \
+    for host in $(seq $((dead + 1)) "$host_count"); do cat "$work/$host"; done \
         | awk -v dead="$dead" -v buffer="$1" -v seconds="$2" '
             $1 == "silence" && $3 >= dead {
                 pairs++
@@ -95,7 +95,7 @@ measure() {
             }'
 }
 
-echo "$((hosts / 2)) of $hosts hosts lose their power at one instant; profile $profile, $networks network(s). $(machine)"
+echo "$((host_count / 2)) of $host_count hosts lose their power at one instant; profile $profile, $networks network(s). $(machine)"
 echo
 echo "| send buffer | measured | living pairs | longest silence | pairs silent for 2 s or more | heartbeats not sent |"
 echo "|---|---|---|---|---|---|"

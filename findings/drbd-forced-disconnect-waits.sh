@@ -19,6 +19,7 @@ ln -s usr/lib/uml kernel/lib
 version=$(ls kernel/lib/modules)
 depmod -b kernel "$version"
 drivers=$(modprobe --show-depends -d "$PWD/kernel" -S "$version" -a crc32c_generic loop drbd | awk '$1 == "insmod" && !seen[$2]++ { print $2 }')
+# shellcheck disable=SC2046  # One word for each library.
 cp --parents -L $drivers $(ldd initrd/lib/drbd/drbdsetup-84 | grep -o '/[^ ]*') initrd
 cat >initrd/init <<'END'
 #!/bin/busybox sh

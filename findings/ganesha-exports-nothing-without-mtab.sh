@@ -25,7 +25,7 @@ play() {
         start_ganesha
         answer=$(nfs-ls "nfs://127.0.0.1$PWD/export" 2>&1 | grep -om1 'statefile\|MNT3ERR_[A-Z]*')
         echo "$state /etc/mtab: initialised; the client sees: $answer"
-        kill -KILL $(jobs -p)
+        jobs -p | xargs kill -KILL
         wait
         rm -f etc/mtab ganesha.log
     done

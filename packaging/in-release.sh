@@ -32,7 +32,7 @@ if [ ! -e "$root/ready" ]; then
     mkdir -p "$root"
     words=("$suite" "$root")
     # One script of debootstrap serves all releases of Ubuntu, also those that are newer than it.
-    [[ $1 != ubuntu* ]] || words=(--components=main,universe "${words[@]}" http://archive.ubuntu.com/ubuntu gutsy)
+    [[ $1 != ubuntu* ]] || words=("--components=main,universe" "${words[@]}" http://archive.ubuntu.com/ubuntu gutsy)
     unshare --mount debootstrap --variant=minbase "${words[@]}" >"$root.log" || fail "debootstrap failed; see $root.log"
     printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$root/usr/sbin/policy-rc.d"
     apt-config dump | sed -nE '/^Acquire::(https?::Proxy|Check-Date|Check-Valid-Until) /p' >"$root/etc/apt/apt.conf.d/90proxy"

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Sourced by the scripts that sign. SIGNING_KEY names an RSA key in your GnuPG keyring; XCP-ng's rpm is too old for Ed25519.
 # Without it, a key without a passphrase is made once and kept in SCRATCH/signing-key.
 

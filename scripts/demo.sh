@@ -16,7 +16,7 @@ if reason=$("${root[@]}" Tests/Integration/demo --check 2>&1); then
     exec "${root[@]}" Tests/Integration/demo "$programs"
 fi
 
-HOLDFAST_SCOPE=test scripts/quick.sh build --product holdfast-sim
+HOLDFAST_SCOPE='test' scripts/quick.sh build --product holdfast-sim
 echo "No real hosts can run here: $reason."
 echo "So this is a SIMULATION of the same story. It runs Holdfast's own decisions, on simulated hosts, VMs and cables."
 story=Tests/Scenarios/operators/demo.scenario

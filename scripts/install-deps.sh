@@ -2,8 +2,9 @@
 # Installs the Debian packages that building, testing and the lab need, and only those that are missing.
 #
 # usage: scripts/install-deps.sh [--lab | --servers | --xapi | --page | --recovery | --packages | --package-tests | --monitoring |
-#                                 --docs | --ceph | --gluster | --repositories] [--check]
+#                                 --docs | --lint | --ceph | --gluster | --repositories] [--check]
 #   --docs           also what scripts/site.sh needs
+#   --lint           also what scripts/lint.sh needs
 #   --ceph           also Ceph's daemons, for the cases with the marker ceph; they need --servers too
 #   --gluster        also a GlusterFS server, for Tests/Integration/test_stalls.py
 #   --monitoring     also Prometheus, Alertmanager, node_exporter and an SMTP server, for the monitoring cases
@@ -68,6 +69,9 @@ elif [ "${1:-}" = --tools ]; then
 elif [ "${1:-}" = --docs ]; then
     packages+=(python3-venv)
     shift
+elif [ "${1:-}" = --lint ]; then
+    packages+=(python3-venv shellcheck)
+    shift
 elif [ "${1:-}" = --ceph ]; then
     packages+=(ceph-mon ceph-mgr ceph-osd ceph-mds ceph-common python3-rados python3-rbd)
     shift
@@ -79,6 +83,7 @@ elif [ "${1:-}" = --monitoring ]; then
     shift
 fi
 swift_needed="6.2"
+libvirt_needed="8.9.0"
 
 say() { printf '%s\n' "deps: $*"; }
 fail() { printf '%s\n' "deps: $1" >&2; exit "${2:-1}"; }
@@ -119,13 +124,24 @@ install_missing() {
     [[ " $* " != *" nfs-ganesha "* || -e /etc/mtab ]] || "${as_root[@]}" ln -sf ../proc/self/mounts /etc/mtab
 }
 
+# The RPM's spec file has the build's packages. No system with dnf has been tried.
+name_packages() {
+    local rpms
+    rpms=$(sed -n "s/^BuildRequires: *\(.*\)/'\1'/p" "$(dirname "$0")/../packaging/holdfast.spec" | tr '\n' ' ')
+    rpms+="'pkgconfig(fuse3)' fuse3 nftables iproute procps-ng python3-pytest python3-pytest-xdist python3-jsonschema"
+    [[ " ${packages[*]} " != *" nfs-ganesha "* ]] ||
+        rpms+=" nfs-ganesha nfs-ganesha-vfs rpcbind e2fsprogs bindfs libvirt-daemon libvirt-daemon-kvm libvirt-client"
+    fail "this system has no apt, so nothing was installed. Install the packages, then run make with HOLDFAST_SKIP_DEPS=1.
+      On Fedora, or on EL with CRB and EPEL, the build and the demo need: dnf install $rpms
+      Elsewhere, and for the other tests, install the equivalents of these Debian packages: ${packages[*]}" 2
+}
+
 main() {
     if [ -n "${HOLDFAST_SKIP_DEPS:-}" ]; then
         say "not looked at (HOLDFAST_SKIP_DEPS is set)"
         return 0
     fi
-    command -v dpkg-query >/dev/null 2>&1 || fail "this is not Debian or Ubuntu (no dpkg). Install what these
-      packages hold by hand, then run make with HOLDFAST_SKIP_DEPS=1: ${packages[*]}" 2
+    command -v apt-get >/dev/null 2>&1 || name_packages
     # A missing toolchain is named at once. One that is there may run only after the installation.
     command -v swift >/dev/null 2>&1 || check_swift
     local missing=()
@@ -137,6 +153,8 @@ main() {
         [ "${#missing[@]}" -eq 0 ] || fail "still missing after the installation: ${missing[*]}"
     fi
     check_swift
+    pkg-config --atleast-version="$libvirt_needed" libvirt ||
+        fail "libvirt $(pkg-config --modversion libvirt) is too old, $libvirt_needed is the least; see docs/reference/systems.md" 2
     say "everything is there"
 }
 

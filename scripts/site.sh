@@ -2,7 +2,7 @@
 # Builds the documentation site in SCRATCH/site. A broken link, or a page that mkdocs.yml does not list, is an error.
 #
 # usage: scripts/site.sh [PROGRAMS]
-#   PROGRAMS  the folder with `holdfast-reference`, which prints the reference and the JSON Schemas. Without it they are left out.
+#   PROGRAMS  the folder with `holdfast-reference`, which writes the JSON Schemas. Without it they are left out.
 # SITE_URL is where the site will be served. With REPO_URL, names of source files link to that GitHub repository.
 set -euo pipefail
 export HOLDFAST_PROGRAMS=${1:+$(realpath "$1")}
@@ -10,9 +10,5 @@ cd "$(dirname "$0")/.."
 scratch=$(realpath -m "${SCRATCH:-.build}")
 tools=$scratch/mkdocs
 
-if ! cmp -s scripts/site/requirements.txt "$tools/requirements.txt"; then
-    /usr/bin/python3 -m venv --clear "$tools"
-    "$tools/bin/pip" install --quiet --no-compile --no-deps --require-hashes --only-binary :all: --requirement scripts/site/requirements.txt
-    cp scripts/site/requirements.txt "$tools"
-fi
+scripts/python-tools.sh scripts/site/requirements.txt "$tools"
 "$tools/bin/mkdocs" build --strict --site-dir "$scratch/site"

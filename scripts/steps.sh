@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Runs the steps of a test, and prints the progress, the failures and a summary. The test scripts source this file.
 #
 # Add steps with `step`, then call `finish`. A failed step does not stop the later ones, so one run shows every failure.
@@ -45,18 +46,6 @@ steps_excerpt() {
         cut -c1-600 | sed 's/^/    /'
 }
 
-# steps_wait PID NAME LOG: waits for a step, and prints the last line of its log once a minute.
-steps_wait() {
-    local next=$((SECONDS + 60))
-    while kill -0 "$1" 2>/dev/null; do
-        sleep 0.2
-        [ "$SECONDS" -ge "$next" ] || continue
-        steps_say "  $2: $(tail -n 1 "$3" | cut -c1-100)"
-        next=$((SECONDS + 60))
-    done
-    wait "$1"
-}
-
 # steps_run INDEX: runs one step, and records its result.
 steps_run() {
     local name=${steps_names[$1]} limit=$((steps_minutes[$1] * 60)) began=$SECONDS status=0 pid log left yield=()
@@ -72,7 +61,7 @@ steps_run() {
     pid=$!
     # `timeout` has a process group of its own, which Ctrl-C does not reach.
     trap 'kill "$pid"; wait "$pid"; exit 130' INT TERM
-    steps_wait "$pid" "$name" "$log" || status=$?
+    wait "$pid" || status=$?
     if [ "$status" -eq 0 ] && tail -n 1 "$log" | grep -qaE '^=+ [0-9]+ skipped'; then
         echo "skipped  $name: no case can run on this machine"
     elif [ "$status" -eq 0 ]; then

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # The environment of the unit tests and swarms. test.sh and test-more.sh source this file.
 
 # The scripts choose by name, so no suite skips itself for being slow (Sources/Proof/SlowSuites).

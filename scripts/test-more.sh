@@ -5,7 +5,7 @@
 # usage: scripts/test-more.sh      (after make test; scripts/steps.sh explains how to select steps)
 # Exit status: 0 nothing failed (skipped steps are named, with the reason); 1 something failed.
 set -uo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/.." || exit 1
 . scripts/steps.sh
 . scripts/suites.sh
 scratch=${SCRATCH:-.build}

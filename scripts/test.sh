@@ -4,7 +4,7 @@
 # usage: scripts/test.sh      (make test)
 # Exit status: 0 nothing failed (skipped steps are named, with the reason); 1 something failed.
 set -uo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/.." || exit 1
 . scripts/steps.sh
 . scripts/suites.sh
 programs=${SCRATCH:-.build}-quick/release

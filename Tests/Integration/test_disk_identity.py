@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from lab import happens, run, within
+from lab import happens, run
 from lab.guest import FileGuest, disk_xml
 from lab.pool import EmptyPool
 from lab.resources import lost_with

@@ -1,12 +1,14 @@
+# shellcheck shell=bash disable=SC2034,SC2154  # The findings read and set these variables.
 # What all findings share. A finding sets `seen`, installs its packages, defines `play` and calls `compare`.
 
 lib=$(realpath "$(dirname "${BASH_SOURCE[0]}")")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-cd "$work"
+cd "$work" || exit 1
 libraries=$work/root/usr/lib/$(uname -m)-linux-gnu
 export PATH=$work/root/usr/sbin:$work/root/usr/bin:$work/root/sbin:$PATH
-export LD_LIBRARY_PATH=$libraries:$work/root/usr/lib:$work/root/usr/lib/ganesha:$work/root/lib/$(uname -m)-linux-gnu
+LD_LIBRARY_PATH=$libraries:$work/root/usr/lib:$work/root/usr/lib/ganesha:$work/root/lib/$(uname -m)-linux-gnu
+export LD_LIBRARY_PATH
 
 # install_debs NAME=VERSION...: unpacks these packages, and the dependencies that this machine lacks, into ./root.
 install_debs() {
