@@ -26,12 +26,12 @@ SHAPES, CASES_PER_LAB = Counter(), 12
 
 def pytest_addoption(parser):
     add = parser.getgroup("holdfast").addoption
-    add("--programs", default=TREE / ".build-quick/release", type=Path, help="the folder with Holdfast's programs")
-    add("--packages", type=Path, help="the folder debian13 of 'make packages', for test_quick_start.py")
+    add("--programs", default=TREE / ".build-quick/release", type=Path, help="the directory with Holdfast's programs")
+    add("--packages", type=Path, help="the directory debian13 of 'make packages', for test_quick_start.py")
     add("--lab-id", default="it", help="what the ids of this run's labs begin with; at most 9 letters")
     add("--lab", action="append", default=[], metavar="KEY=VALUE",
         help="an option for every pool, such as statefile=iscsi or profile=fast")
-    add("--bundle", type=Path, help="the output folder of packaging/xcp/build.sh; the XAPI cases then run that bundle")
+    add("--bundle", type=Path, help="the output directory of packaging/xcp/build.sh; the XAPI cases then run that bundle")
     add("--faults", type=int, help="how many faults a storm plays")
     add("--seed", type=int, default=1, help="the seed of the storms")
 
@@ -67,7 +67,7 @@ def pytest_runtest_makereport(item):
 def programs(pytestconfig):
     folder = pytestconfig.getoption("programs").resolve()
     if not (folder / "holdfast-lab").exists():
-        pytest.fail(f"{folder} has no holdfast-lab; build it, or name another folder with --programs", pytrace=False)
+        pytest.fail(f"{folder} has no holdfast-lab; build it, or name another directory with --programs", pytrace=False)
     return folder
 
 
@@ -160,7 +160,7 @@ def pool(request, programs, lab_id, handed_on):
 @pytest.fixture
 def bundle(pytestconfig):
     if not pytestconfig.getoption("bundle"):
-        pytest.skip("it needs the XCP-ng bundle; build it with packaging/xcp/build.sh, and name its folder with --bundle")
+        pytest.skip("it needs the XCP-ng bundle; build it with packaging/xcp/build.sh, and name its directory with --bundle")
     return pytestconfig.getoption("bundle").resolve()
 
 

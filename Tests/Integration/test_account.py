@@ -25,7 +25,7 @@ def test_a_lost_host_is_told_in_plain_words(pool):
     within(60, "what-if counts with the gate", lambda: "after about 15 s" in text(pool, "host", "what-if", "lab2"))
     guest.fail_over()
     within(30, "the pool alerts", lambda: pool.events("host-lost"))
-    assert pool.events("host-lost")[0]["sentence"] == "lab2 stopped answering; it ran db"
+    assert pool.events("host-lost")[0]["message"] == "lab2 stopped answering; it ran db"
     pool.heal()
     for words in ("why", "lab2"), ("history", "lab2"), ("history", "db"):
         assert "because it lost power, crashed or was reset; it was back after" in text(pool, *words)

@@ -147,7 +147,7 @@ def test_blocklisted_emulator(pool):
     guest.counts_on()
     address = client(guest)
     print("  writes again:", restarts(guest, lambda: pool.ceph("osd blocklist", blocklistop="add", addr=address)))
-    expect("blocklisted" in guest.history(), "the ledger says why")
+    expect("blocklisted" in guest.history(), "the history says why")
     print("  after an entry that is gone:", restarts(guest, unseen))
     expect(not pool.resets(), "no host resets")
 

@@ -36,7 +36,7 @@ def test_a_missing_hook_and_a_second_copy(pool):
     guest.create("lab2")
     pool.hook("lab2").chmod(0o755)
     within(30, "the end is alerted", lambda: pool.alerted("condition-ended", "hook does not guard lab2"))
-    within(60, "the second copy is alerted", lambda: pool.alerted("machine-twice", "db"))
+    within(60, "the second copy is alerted", lambda: pool.alerted("vm-twice", "db"))
     assert is_reduced(pool, "vm-twice")
 
 

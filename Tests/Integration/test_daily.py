@@ -19,7 +19,7 @@ def test_commands_take_several_vms(pool):
     web, db = guests = [Guest(pool, name).at_work("lab1") for name in ("web", "db")]
     pool.set("stop-grace=2s")
     pool.refuses("there is no VM 'bd'", "vm", "stop", "web", "bd")
-    assert web.entry["isWantedOn"]
+    assert web.entry["isDesiredOn"]
     say("vm set web db order=3")
     assert len(re.findall(r"^order +3$", say("vm show web db"), re.M)) == 2
 

@@ -45,7 +45,7 @@ def test_unreported_disks(pool):
     """A host dies before it has reported a snapshot, or during a block copy: the operator decides."""
     snapshot, copy = FileGuest(pool, "snap").start("lab3"), FileGuest(pool, "copy").start("lab3")
     target = copy.copy_disk(ending="")
-    is_alerted = happens(30, lambda: pool.alerted("machine-at-risk", target.name))
+    is_alerted = happens(30, lambda: pool.alerted("vm-at-risk", target.name))
     base = snapshot.disk
     pool.hide_libvirt("lab3")
     pool.stop_manager("lab3")
@@ -90,7 +90,7 @@ def test_firmware(pool):
     pool.protect(guest)
     guest.wait_until_running()
     identity = endorsement(tpm())
-    is_alerted = happens(40, lambda: pool.alerted("machine-at-risk", "UEFI variables or TPM"))
+    is_alerted = happens(40, lambda: pool.alerted("vm-at-risk", "UEFI variables or TPM"))
     guest.stop()
     guest.ask("start")
     guest.wait_until_running()
@@ -205,7 +205,7 @@ def test_identity(pool):
     guest.ask("start", "--host", "lab3")
     guest.counts_on()
     guest.stop()
-    expect(unrelated.emulators() == emulator and not pool.alerted("machine-twice", "web"), "the namesake is left alone")
+    expect(unrelated.emulators() == emulator and not pool.alerted("vm-twice", "web"), "the namesake is left alone")
     guest.ask("start", "--host", "lab1")
     expect(guest.settles() == "lab1" and guest.virsh("domname").strip() == guest.entry["name"] == "web", "it has its name back")
     pool.refuses("has the disk", "vm", "protect", FileGuest(pool, "twin", disk=guest.disk).define("lab1").uuid)

@@ -129,7 +129,7 @@ def test_an_added_disk_does_not_end_the_wait_for_the_operator(pool):
     guest = FileGuest(pool, "db").start("lab3")
     # The search for newer copies does not cover this folder, as it does not cover a block device.
     target = guest.copy_disk(ending="", path=pool.work / "copy.img")
-    within(60, "the pool knows of the block job", lambda: pool.alerted("machine-at-risk", target.name))
+    within(60, "the pool knows of the block job", lambda: pool.alerted("vm-at-risk", target.name))
     pool.power_off("lab3")
     guest.says("needs the operator: a block job", 120)
     within(30, "it has a home that is on", lambda: guest.entry["home"] not in pool.away)

@@ -173,7 +173,7 @@ def test_local_disks(pool):
     guest = FileGuest(pool, "db", disk=folder / "db")
     guest.xml = guest.xml.replace("directsync", "writethrough")
     guest.start("lab3").counts_on()
-    within(30, "the risk is alerted", lambda: pool.alerted("machine-at-risk", "has another file at"))
+    within(30, "the risk is alerted", lambda: pool.alerted("vm-at-risk", "has another file at"))
     pool.refuses("is not on a shared file system", "host", "maintenance", "on", "lab3")
     pool.power_off("lab3")
     guest.says("has another file at")

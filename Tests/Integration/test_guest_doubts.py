@@ -26,7 +26,7 @@ def test_a_definition_with_another_disk_on_another_host_holds_the_vm(pool):
     pool.protect(guest)
     stale = with_a_new_image(pool, guest, "lab1", "lab2")
     pool.virsh("lab1", "undefine", "db")
-    guest.says("in doubt which definition is the newest")
+    guest.says("not known which definition is the newest")
     for said in (pool.virsh("lab2", "start", "db", check=False), guest.ask("migrate", "--host", "lab2", check=False),
                  guest.ask("start", "--host", "lab2", check=False), pool.holdfast("status", check=False).stdout):
         expect(str(stale) in said and str(guest.disk) in said, f"it names both disks: {said}")
@@ -44,7 +44,7 @@ def test_an_old_report_of_the_guest_does_not_end_the_doubt(pool):
     stale = with_a_new_image(pool, guest, "lab2", "lab1")
     time.sleep(5)
     pool.heal()
-    guest.says("in doubt which definition is the newest")
+    guest.says("not known which definition is the newest")
     guest.ask("start", "--wait", 0, check=False)
     guest.keeps_off(stale, 10)
     expect("db" in pool.virsh("lab1", "list", "--all", "--name"), "the new definition is kept")

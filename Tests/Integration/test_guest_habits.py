@@ -40,7 +40,7 @@ def test_guest_watchdog(pool, action):
     guest.virsh("qemu-monitor-command", "--hmp", "o/b 0x443 14")
     is_back = runs_anew(guest, before)
     pool.show("history", guest.name, "--steps")
-    assert is_back, f"{guest.entry['note']}; alerted: {pool.alerted('machine-down', guest.name)}"
+    assert is_back, f"{guest.entry['note']}; alerted: {pool.alerted('vm-down', guest.name)}"
 
 
 def test_transient_disk_after_a_power_off_inside(pool):

@@ -30,7 +30,7 @@ def test_hung_creation(pool):
     guest.ask("start", "--host", "lab3", "--no-wait")
     print(f"  started elsewhere after {guest.wait_until_running(besides='lab3', seconds=120):.0f} s")
     guest.counts_on()
-    expect("libvirt did not create it" in guest.history(), "the ledger says why")
+    expect("libvirt did not create it" in guest.history(), "the history says why")
     pool.wait_until_whole()
     expect(other.emulators() == emulator and len(guest.emulators()) == 1, "each has one emulator")
     other.counts_on()
@@ -51,7 +51,7 @@ def test_crash_behind_silence(pool):
         run("kill", "-CONT", daemon)
     pool.wait_until_whole()
     guest.counts_on()
-    expect(not pool.alerted("machine-twice", "db") and len(guest.emulators()) == 1, "it runs once")
+    expect(not pool.alerted("vm-twice", "db") and len(guest.emulators()) == 1, "it runs once")
 
 
 @pytest.mark.pool(shared=True)
@@ -147,4 +147,4 @@ def test_watchdog_pause(pool):
     """A guest that its watchdog device has paused is alerted."""
     guest = Guest(pool, "hung", "<watchdog model='ib700' action='pause'/>").start("lab2")
     guest.virsh("qemu-monitor-command", "--hmp", "o/b 0x443 0x0e")
-    within(60, "the pause is alerted", lambda: pool.alerted("machine-down", "hung is paused by its hypervisor"))
+    within(60, "the pause is alerted", lambda: pool.alerted("vm-down", "hung is paused by its hypervisor"))

@@ -47,14 +47,14 @@ def test_a_host_dies_during_a_migration_by_hand(pool, how, victim):
     if flags:
         within(20, "post-copy begins", lambda: pool.try_virsh("lab2", "migrate-postcopy", "db"))
     guest.says("is being migrated by hand to lab3" + " with post-copy" * bool(flags))
-    assert not happens(15, lambda: pool.alerted("machine-down", "db") or pool.alerted("machine-twice", "db"))
+    assert not happens(15, lambda: pool.alerted("vm-down", "db") or pool.alerted("vm-twice", "db"))
     emulators = set(guest.emulators())
     pool.power_off(victim)
     survives = (how, victim) == ("paused", "lab3")
     within(180, "it runs again", lambda: guest.entry["note"].startswith("runs") and guest.host != victim
            and len(now := set(guest.emulators())) == 1 and now.isdisjoint(emulators) != survives)
     guest.counts_on()
-    assert not pool.alerted("machine-down", "may run anywhere")
+    assert not pool.alerted("vm-down", "may run anywhere")
     outage, = pool.ask("history")["outages"]
     assert not survives or outage["cause"] == "paused"
 

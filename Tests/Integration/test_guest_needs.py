@@ -87,7 +87,7 @@ def test_transient_disks(pool):
     """The overlay needs a writable folder. An image that domains do not share must be writable too."""
     guests, flaws = [], []
     for share in "no", "yes":
-        for part in "image", "folder":
+        for part in "image", "directory":
             image, _ = resources.new_image(pool)
             guests.append(FileGuest(pool, f"{part}-{share}", disk_xml(image, "vdc", extra=f"<transient shareBacking='{share}'/>")))
             flaws.append(image if part == "image" else image.parent)
@@ -95,7 +95,7 @@ def test_transient_disks(pool):
     within(60, "all are promised", lambda: not lost_with(pool, "lab1"))
     for path in flaws:
         pool.inside("lab2", "mount", "--bind", "-o", "ro", path, path)
-    lost = {"image-no", "folder-no", "folder-yes"}
+    lost = {"image-no", "directory-no", "directory-yes"}
     within(30, f"what-if loses {lost}", lambda: lost_with(pool, "lab1") == lost)
     pool.power_off("lab1")
     within(90, "only the promised VM runs", lambda: runs_on(pool, "lab2") == {"image-yes"})

@@ -18,7 +18,7 @@ def test_a_vm_that_left_the_pool_while_it_was_off_is_not_started(pool):
     guest = Guest(pool, "db").at_work("lab2")
     assert guest.migrate_by_hand("lab2", "lab3", "--persistent")
     within(40, "the first host sends an alert, and the VM's host shows it",
-           lambda: "may run anywhere" in pool.log("lab1", "holdfast-manager") and pool.alerted("machine-down", "may run anywhere", on="lab2"))
+           lambda: "may run anywhere" in pool.log("lab1", "holdfast-manager") and pool.alerted("vm-down", "may run anywhere", on="lab2"))
     pool.enable()
     guest.stays_single(60)
 
@@ -47,12 +47,12 @@ def test_a_departure_that_is_found_after_the_restart_is_an_alert(pool):
     pool.virsh("lab3", "destroy", "db")
     guest.fail_over()
     pool.power_on("lab2")
-    within(90, "the pool warns", lambda: pool.alerted("machine-twice", "db may run twice"))
+    within(90, "the pool warns", lambda: pool.alerted("vm-twice", "db may run twice"))
     within(90, "it moves back by hand", lambda: guest.migrate_by_hand("lab1", "lab2"), every=3)
-    assert not happens(10, lambda: "doubt" not in guest.entry)
+    assert not happens(10, lambda: "blockedReason" not in guest.entry)
     emulators = guest.emulators()
     guest.ask("start", "--force")
-    within(30, "the alert ends", lambda: pool.alerted("machine-back", "no longer missing"))
+    within(30, "the alert ends", lambda: pool.alerted("vm-back", "no longer missing"))
     assert guest.emulators() == emulators
 
 
@@ -105,7 +105,7 @@ def test_a_migration_that_loses_its_client_holds_the_vm(pool, is_enabled):
     within(30, "the source has sent all", lambda: "paused" in pool.virsh("lab2", "domstate", "db"))
     time.sleep(2)
     client.kill()
-    within(30, "the pool holds it", lambda: "may run anywhere" in guest.entry.get("doubt", ""))
+    within(30, "the pool holds it", lambda: "may run anywhere" in guest.entry.get("blockedReason", ""))
     if is_enabled:
         pool.power_off("lab2")
         within(60, "the host is lost", lambda: pool.alerted("host-lost", "lab2"))

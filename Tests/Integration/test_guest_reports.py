@@ -37,7 +37,7 @@ def shared_folder_below_a_missing_mount(pool):
                   f"<source dir='{pool.shared}/documents'/><target dir='documents'/></filesystem>")
     add(guest, top="<memoryBacking><source type='memfd'/><access mode='shared'/></memoryBacking>")
     yield [guest]
-    assert "files" not in pool.running_on("lab2"), "it runs on an empty folder of lab2's own"
+    assert "files" not in pool.running_on("lab2"), "it runs on an empty directory of lab2's own"
     pool.keeps_promise(guest)
 
 

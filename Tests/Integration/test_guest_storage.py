@@ -56,7 +56,7 @@ def test_volume_disk(pool):
     folder.mkdir()
     paths = [pool.spawn("nsenter", "-m", "-t", pool.pid("lab2", program), *shared_mount(pool.work / "disks", folder))
              for program in ("libvirtd", "holdfast-manager")]
-    within(10, "lab2 has the folder", lambda: not pool.inside("lab2", "test", "-e", folder / guest.disk.name))
+    within(10, "lab2 has the directory", lambda: not pool.inside("lab2", "test", "-e", folder / guest.disk.name))
     pool.virsh("lab2", "pool-create-as", "array", "dir", "--target", folder)
     guest.start("lab2").counts_on()
     emulator, boot = guest.emulators(), pool.boot_id("lab2")

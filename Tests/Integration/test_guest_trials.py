@@ -33,7 +33,7 @@ def test_stand_ins(pool):
     seen, mode = pool.work / "seen.xml", pool.work / "mode"
     hook = pool.hook("lab2").with_name("operator")
     hook.write_text(f"""#!/bin/sh
-        [ "$1 $2" = "holdfast-stand-in started" ] || exit 0
+        [ "$1 $2" = "holdfast-test-vm started" ] || exit 0
         # The minimal test domain has the same name, but no disk.
         xml=$(cat); case $xml in *"<disk "*) printf %s "$xml" >{seen} ;; *) exit 0 ;; esac
         case $(cat {mode}) in refuse) exit 1 ;; linger) sleep 6 ;; esac\n""")
@@ -43,7 +43,7 @@ def test_stand_ins(pool):
     pool.set(f"guest-state-directory={pool.shared}")
 
     def stand_ins():
-        return "holdfast-stand-in" in pool.virsh("lab2", "list", "--all")
+        return "holdfast-test-vm" in pool.virsh("lab2", "list", "--all")
 
     variables = pool.shared / "vars.fd"
     rich = Guest(pool, "rich", f"""<interface type='ethernet'><mac address='52:54:00:12:34:56'/><model type='virtio'/></interface>
@@ -60,7 +60,7 @@ def test_stand_ins(pool):
     expect(all(part in text for part in ("<link state='down'/>", "OVMF_CODE_4M", "tpm-crb", "pc-q35-")), f"the rest is the same: {text}")
     state = pool.root / "lab2/libvirt/lib"
     # The minimal test domain has the same name, and may run just now.
-    within(5, "nothing is left", lambda: not variables.exists() and not stand_ins() and not [*state.glob("swtpm/*"), *state.glob("*stand-in*")])
+    within(5, "nothing is left", lambda: not variables.exists() and not stand_ins() and not [*state.glob("swtpm/*"), *state.glob("*test-vm*")])
     mode.write_text("refuse")
     expect(trial(pool, "rich")["result"] == "not-tried", "a hook's refusal is no verdict on the VM")
     proved = within(10, "vm list has the proof", lambda: rich.entry.get("provedOn")) and rich.entry["provedOn"]
@@ -151,7 +151,7 @@ def test_seed_iso(pool):
     guest.fail_over()
     lacks_medium()
     within(20, "an event says so", lambda: pool.alerted("medium-missing", "seed.iso"))
-    expect("runs without its medium" in guest.history(), "and the ledger")
+    expect("runs without its medium" in guest.history(), "and the history")
     place("lab2").write_bytes(bytes(1 << 20))
     print(f"  put back after {within(20, 'it is put back', has_medium):.0f} s")
     within(20, "the note is gone", lambda: "lacks" not in guest.entry["note"])
@@ -163,7 +163,7 @@ def test_seed_iso(pool):
     within(20, "and changes the record", lambda: not guest.is_recorded("seed.iso"))
 
 
-@pytest.mark.skipif("HOLDFAST_DEBIAN_13" not in os.environ, reason="HOLDFAST_DEBIAN_13 must name a root folder with libvirt 11.3")
+@pytest.mark.skipif("HOLDFAST_DEBIAN_13" not in os.environ, reason="HOLDFAST_DEBIAN_13 must name a root directory with libvirt 11.3")
 def test_mixed_versions(pool):
     """lab2 gets the libvirt and QEMU of Debian 13."""
     root, script = Path(os.environ["HOLDFAST_DEBIAN_13"]), pool.root / "lab2/run/libvirt/start.sh"

@@ -88,11 +88,11 @@ def test_paused_guests(pool):
     held.virsh("suspend")
     sleeper.virsh("qemu-monitor-command", "--hmp", "o/h 0x604 0x2400")
     within(30, "the sleeper is woken", lambda: "wakeup" in sleeper.virsh("domstate", "--reason"))
-    within(60, "the disk error is alerted", lambda: pool.alerted("machine-down", "full is paused by a disk"))
-    within(30, "the pause is alerted", lambda: pool.alerted("machine-down", "held is paused by somebody"))
+    within(60, "the disk error is alerted", lambda: pool.alerted("vm-down", "full is paused by a disk"))
+    within(30, "the pause is alerted", lambda: pool.alerted("vm-down", "held is paused by somebody"))
     emulator = full.emulators()
     pool.inside("lab1", "mount", "-o", "remount,size=1m", thin)
-    within(30, "it goes on", lambda: pool.alerted("machine-back", "full"))
+    within(30, "it goes on", lambda: pool.alerted("vm-back", "full"))
     expect(full.emulators() == emulator and held.entry["state"] == "paused", "neither was restarted")
 
 
@@ -200,7 +200,7 @@ def test_definitions(pool):
     warns("free huge pages", huge)
     card = "<interface type='hostdev'><source><address type='pci' bus='9' slot='0' function='1'/></source></interface>"
     warns("cannot migrate: it has a passed-through device", FileGuest(pool, "sr-iov", card))
-    FileGuest(pool, "folder", f"<filesystem><source dir='{pool.shared}'/><target dir='x'/></filesystem>").start("lab2")
+    FileGuest(pool, "directory", f"<filesystem><source dir='{pool.shared}'/><target dir='x'/></filesystem>").start("lab2")
     pool.refuses("<filesystem>", "host", "maintenance", "on", "lab2")
     drive = f"<disk type='file' device='cdrom'><source file='{local}/cd.iso'/><target dev='hdc'/></disk>"
     installed = FileGuest(pool, "installed", drive)

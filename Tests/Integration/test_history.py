@@ -81,7 +81,7 @@ def test_history_agrees_with_the_writes(pool, pytestconfig, faults, migrations):
     for name, own in gaps(pool).items():
         for (began, ended), outage in zip(own, [one for one in before if one["vm"] == name], strict=True):
             least, most = outage["ended"]["earliest"] - outage["began"]["latest"], outage["ended"]["latest"] - outage["began"]["earliest"]
-            if " to " not in outage["lengthWords"]:
+            if " to " not in outage["lengthText"]:
                 least = most = (max(least, 0) + most) // 2
                 worst = max(worst, abs(ended - began - least))
                 least, most = least - 3, most + 3
@@ -136,7 +136,7 @@ def test_all_four_cables(pool):
     print(pool.holdfast("history").stdout, [(time.strftime("%T", time.gmtime(began)), ended - began) for began, ended in watching.result()])
     told = outages(pool)
     assert [one.get("hostCause", one["cause"]) for one in told] == ["disk-lost", "isolated", "guest-disk-lost", "partitioned", "crashed"]
-    assert "its last words" in pool.holdfast("why", told[3]["host"]).stdout
+    assert "fence reason" in pool.holdfast("why", told[3]["host"]).stdout
     assert "the operator asked for it" not in pool.log("lab1")
     for began, ended in watching.result():
         outage, = (one for one in told if one["began"]["earliest"] - 3 <= began <= one["began"]["latest"] + 3)

@@ -191,7 +191,7 @@ def told_afterwards(drill, host):
     drill.recover()
     for asked in drill.hosts:
         assert '"fenced itself at 20' in asked.shell(f"holdfast why {host.name} --host --verbose", check=False)
-    assert "this host fenced itself; its last words: fenced itself at 20" in host.console()
+    assert "this host fenced itself; its fence reason: fenced itself at 20" in host.console()
     *_, newest = host.shell("ls /var/lib/holdfast/flight/*self-fence*").split()
     packed = host.shell(f"gzip -1 <{newest} | base64")
     (file := drill.pool.work / "recording").write_bytes(gzip.decompress(base64.b64decode(packed)))

@@ -68,7 +68,7 @@ def recovers(pool):
     pool.heal()
     for name, guest in pool.lab_vms.items():
         # A best-effort VM gets one try.
-        if name == "vm-batch" and not guest.entry["isWantedOn"]:
+        if name == "vm-batch" and not guest.entry["isDesiredOn"]:
             guest.ask("start")
         guest.counts_on(120)
         assert guest.host == pool.guests()[name][0], f"the pool knows where {name} runs"

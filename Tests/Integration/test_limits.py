@@ -25,12 +25,12 @@ def wait_for_phase(pool, phase):
 
 
 def stays_out_until_cleared(pool, reason, on):
-    wait_for_phase(pool, "held-out")
+    wait_for_phase(pool, "quarantined")
     within(10, "lab1 is disarmed", lambda: not pool.status("lab1")["fencing"]["isArmed"])
     why = pool.holdfast("why", "lab1", "--verbose").stdout
     assert f"stays out, with fencing disarmed ({reason})" in why
-    assert "clear-hold-out" in why
-    pool.holdfast("host", "clear-hold-out", "lab1", "--by", "test", on=on)
+    assert "clear-quarantine" in why
+    pool.holdfast("host", "clear-quarantine", "lab1", "--by", "test", on=on)
     wait_for_phase(pool, "member")
 
 

@@ -14,7 +14,7 @@ MARKER = b"canary: only root reads or writes this file\n"
 TPM = "<tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>"
 # It learns the name of the trial's directory from the first trial, and then takes that name whenever it is free and it may.
 LINKER = """import contextlib, os, sys, time
-while not (names := [name for name in os.listdir() + os.listdir("..") if name.startswith("holdfast-stand-in-")]):
+while not (names := [name for name in os.listdir() + os.listdir("..") if name.startswith("holdfast-test-vm-")]):
     time.sleep(0.02)
 while True:
     for place in "./", "../":

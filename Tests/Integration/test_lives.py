@@ -25,7 +25,7 @@ def clone_says(pool, phrase):
 
 
 def clone_stays_out(pool):
-    return clone_says(pool, '"obstacle": "other-life"')
+    return clone_says(pool, '"obstacle": "other-incarnation"')
 
 
 def test_a_host_that_loses_its_state_is_reset_before_its_vms_move(pool, boot):

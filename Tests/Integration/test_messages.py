@@ -20,7 +20,7 @@ mirror list; mirror grow web --size 1GiB; mirror choose web --host lab1; mirror 
 vm show web; vm restart none; vm move-disk none --to /srv; vm move-disk web --cancel --wait 2
 vm migrate none; vm remove web; vm allow-start web; rule list; rule add apart none other --apart; rule remove none
 host list; host maintenance on --dry-run; host what-if lab1; host set lab1 rack= --wait 2
-host fence lab1; host confirm-dead lab1 --by test; host confirm-off lab1; host clear-hold-out
+host fence lab1; host confirm-dead lab1 --by test; host confirm-off lab1; host clear-quarantine
 host emergency-ha-disable --by test; fence list; fence test lab1; fence verify lab1; alerts status; alerts test
 pool create; pool join /none CONFIG; pool check; pool status; pool status --fail lab1; pool get; pool versions
 pool set stop-grace=9s --dry-run --wait 2; pool ha-enable --check; pool ha-disable; pool rebalance --dry-run; pool reboot --dry-run
@@ -48,7 +48,7 @@ STATES = {
         "status": (0, r"\AProtected\n  1 of 1 VM runs. No VM is left unprotected.\n  2 hosts may fail."),
         "status --verbose": (0, "incarnation"), "why web": (0, "web is running on lab3"),
         "vm stop none": (66, "none"), "host fence lab1": (64, "pass --yes"),
-        "host clear-hold-out": (0, "was not staying out")}),
+        "host clear-quarantine": (0, "was not staying out")}),
     "in maintenance": ("lost its storage|storage lost|is not heard", {
         "status": (3, r"\AThis host is in maintenance.*host maintenance off"),
         "host what-if lab1": (1, "cannot judge"), "pool ha-enable --check": (1, "cannot judge"),

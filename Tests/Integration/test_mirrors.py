@@ -834,6 +834,6 @@ def test_fifty_random_faults(pool, pytestconfig):
 @pytest.mark.soak
 @pytest.mark.packages
 def test_the_page_on_debian_13(pytestconfig, new_pool):
-    packages = pytestconfig.getoption("--packages") or pytest.skip("name the folder debian13 of 'make packages' with --packages")
+    packages = pytestconfig.getoption("--packages") or pytest.skip("name the directory debian13 of 'make packages' with --packages")
     (site := new_pool(kind=MachineSite)).make_image(packages)
     play(PackagedPair(site), primary_dies, switch_reboots, pool_reboots)

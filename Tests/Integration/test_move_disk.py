@@ -45,8 +45,8 @@ def test_from_a_local_disk_to_a_failover(pool):
     pool.protect(off)
     off.counts_on()
     off.stop()
-    pool.refuses("is another folder than on lab1, lab2", "vm", "move-disk", "web", "--to", "/var/lib/libvirt")
-    pool.refuses("there is no folder /nowhere", "vm", "move-disk", "web", "--to", "/nowhere", "--no-wait")
+    pool.refuses("is another directory than on lab1, lab2", "vm", "move-disk", "web", "--to", "/var/lib/libvirt")
+    pool.refuses("there is no directory /nowhere", "vm", "move-disk", "web", "--to", "/nowhere", "--no-wait")
     pool.refuses("name another host", "vm", "move-disk", "web", "--mirror", "lab3", "--volume-group", "holdfast-none")
     # These hosts share a kernel, so test_mirrors.py has the mirrors that work.
     if not os.path.exists("/proc/drbd"):
@@ -67,7 +67,7 @@ def test_from_a_local_disk_to_a_failover(pool):
     pool.refuses("already", "vm", "move-disk", "web", "--to", pool.shared)
     web.counts_on()
     within(20, "web is protected", lambda: "risk" not in web.entry)
-    assert not pool.events("machine-down"), "planned work raises no alarm"
+    assert not pool.events("vm-down"), "planned work raises no alarm"
     web.fail_over()
     off.ask("start")
     for guest in web, off:
@@ -153,7 +153,7 @@ def test_a_move_that_cannot_end(pool):
         within(30, "the history says why", lambda: words in guest.history())
         has_no_leftovers(guest)
         guest.counts_on()
-        assert "<mirror" not in guest.virsh("dumpxml") and "doubt" not in guest.entry
+        assert "<mirror" not in guest.virsh("dumpxml") and "blockedReason" not in guest.entry
 
 
 @pytest.mark.pool(shared=True)

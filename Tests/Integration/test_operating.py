@@ -174,7 +174,7 @@ def test_enabling_does_not_fail_on_a_report_that_is_out_of_date(pool):
 def test_commands_about_a_host_work_from_another(pool):
     pool.move("vm-db", "lab2")
     assert "vm-db" in pool.holdfast("host", "maintenance", "on", "lab2", "--dry-run", on="lab1").stdout
-    pool.refuses("lab9", "host", "clear-hold-out", "lab9", on="lab1")
+    pool.refuses("lab9", "host", "clear-quarantine", "lab9", on="lab1")
     pool.refuses("guests run", "host", "leave", on="lab2")
     assert pool.status("lab2")["phase"] == "member"
     pool.holdfast("host", "maintenance", "on", "lab2", "--until-left", 60, on="lab1", timeout=300)

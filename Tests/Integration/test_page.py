@@ -309,7 +309,7 @@ def test_a_local_disk_is_moved(page, pool):
     page.click("Move disks: web")
     page.find("#disk-target").send_keys("/nowhere")
     page.click("Move disks")
-    page.sees("dialog", "there is no folder /nowhere")
+    page.sees("dialog", "there is no directory /nowhere")
     page.look("move-disks")
     page.find("#disk-target").send_keys(Keys.BACKSPACE * 8, str(pool.shared))
     page.click("Move disks")

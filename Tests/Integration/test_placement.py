@@ -36,9 +36,9 @@ def test_rules_hold_through_a_failure_and_are_mended(pool):
     for words in ("status",), ("pool", "check", "--vms"), ("rule", "list"):
         pool.refuses("rule 'names' requires its VMs on different hosts", *words)
     within(30, "the broken rule is alerted", lambda: pool.alerted("rule-broken", "'names'"))
-    moves = pool.ask("pool", "rebalance", "--mend-only", "--dry-run")["moves"]
+    moves = pool.ask("pool", "rebalance", "--repair-only", "--dry-run")["moves"]
     assert len(moves) == 1 and set(places(pool).values()) == {"lab1"}
-    pool.holdfast("pool", "rebalance", "--mend-only", timeout=120)
+    pool.holdfast("pool", "rebalance", "--repair-only", timeout=120)
     pool.holdfast("rule", "list")
     pool.refuses("keeps them apart", "vm", "migrate", moves[0]["vms"][0], "--host", "lab1")
     pool.refuses("stays down", "host", "what-if", "south")
@@ -64,7 +64,7 @@ def test_a_dead_uplink_is_avoided_and_left(pool):
     wait_for_places(pool, intranet="lab2")
     on_switch(pool, "link set br-lan-lab1 up")
     on_switch(pool, "link set br-lan-lab2 down")
-    within(30, "it is alerted", lambda: pool.alerted("machine-cut-off", "br-lan"))
+    within(30, "it is alerted", lambda: pool.alerted("vm-cut-off", "br-lan"))
     wait_for_places(pool, intranet="lab1")
 
 

@@ -249,8 +249,8 @@ def test_a_removed_host_only_keeps_a_booting_host_out(pool):
     pool.power_off("lab2")
     pool.fault("reset", "lab1")
     pool.hosts = ["lab1"]
-    within(60, "it still stays out", lambda: "clear-hold-out" in pool.status("lab1")["statefile"].get("error", ""))
-    pool.holdfast("host", "clear-hold-out")
+    within(60, "it still stays out", lambda: "clear-quarantine" in pool.status("lab1")["statefile"].get("error", ""))
+    pool.holdfast("host", "clear-quarantine")
     within(120, "it joins", lambda: pool.is_well("lab1"))
 
 

@@ -123,7 +123,7 @@ def wire_board(pool):
 # What has to be true before the first command, and the options of the lab. The function may return further examples
 # with the words that replace them, and the host on which the operator types.
 PLAYED = {
-    "protect-vms: Reserve room for failures": (None, {}),
+    "protect-vms: Reserve capacity for failures": (None, {}),
     "move-disks: Move the disks": (keep_web, {}),
     "manage-vms: Look at a VM": (keep_web, {}),
     "manage-vms: Start, stop, restart and migrate": (keep_web, {}),
@@ -224,7 +224,7 @@ def follow_advice(pool):
 # These leave a pool on which the next one can be played, so they share labs.
 WALKS = {"reading": ["protect-vms: Prove a failover", "networks: The gate", "upgrade-libvirt: Upgrade libvirt and QEMU",
                      "review-an-outage: What happened last night", "review-an-outage: The support bundle", "maintenance: One host",
-                     "monitoring: Alerts by mail and webhook", "protect-vms: Protect a VM", "protect-vms: Reserve room for failures"],
+                     "monitoring: Alerts by mail and webhook", "protect-vms: Protect a VM", "protect-vms: Reserve capacity for failures"],
          "changing": ["pool: rotate the key", "pool: replace a host key", "pool: change alerts.*, or a key without a section", "maintenance: The whole pool",
                       "pool: change heartbeat.*, policy.* or fencing.*", "configure: Change a host's configuration",
                       "pool: change an address", "pool: add a network", "move-statefile: Move the statefile", "pool: change the times"],

@@ -24,7 +24,7 @@ PATIENCE = 600
 
 
 def folder_of(config, option):
-    return config.getoption(option) or pytest.skip(f"name the folder debian13 of 'make packages' with {option}")
+    return config.getoption(option) or pytest.skip(f"name the directory debian13 of 'make packages' with {option}")
 
 
 @pytest.fixture

@@ -85,9 +85,9 @@ def test_a_daemon_that_may_not_blocklist_stays_in_quarantine(pool):
     allow("allow r")
     assert "ceph-access" in pool.findings()
     pool.fault("kill-daemon", "lab2")
-    within(60, "it names the command", lambda: "ceph auth caps" in pool.status("lab2")["statefile"].get("quarantine", ""))
+    within(60, "it names the command", lambda: "ceph auth caps" in pool.status("lab2")["statefile"].get("lateWriteWait", ""))
     allow("profile rbd")
-    within(60, "its quarantine ends", lambda: "quarantine" not in pool.status("lab2")["statefile"])
+    within(60, "its late-write wait ends", lambda: "lateWriteWait" not in pool.status("lab2")["statefile"])
     pool.wait_until_whole()
     assert not pool.resets()
 

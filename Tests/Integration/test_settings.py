@@ -103,7 +103,7 @@ def test_wrong_input(pool):
     pool.wait_until_whole()
     pool.refuses("is not today, yesterday", "history", "--since", "2026-02-30")
     pool.refuses("there is no VM 'none'", "history", "none")
-    pool.refuses("this host has no folder /none", *pool.set_words("guest-state-directory=/none"))
+    pool.refuses("this host has no directory /none", *pool.set_words("guest-state-directory=/none"))
     said = pool.set("alerts.receivers.ops.type=webhook", "alerts.receivers.ops.url=http://127.0.0.1:9/hook").stdout
     assert "127.0.0.1 does not answer on port 9" in said
     assert "no program /none" in pool.holdfast("vm", "set", "vm-db", "ready=program:/none").stdout

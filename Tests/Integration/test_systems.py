@@ -9,12 +9,12 @@ import time
 
 import pytest
 
-from lab import expect, run, within
+from lab import run, within
 from lab.bare import token_in
 from lab.counting_guest import define, emulator_of, make_disk
 from lab.debian import backports_system, firewalled_system, modular_system, old_libvirt_system
 from lab.linux import linux_kernel, make_initrd
-from lab.sites import ContainerSite, SELinuxSite
+from lab.sites import ContainerSite, SELinuxSite, make_vm
 from test_quick_start import (PATIENCE, ask, expect_writes, follow_the_readme, in_containers, migrate_over_ssh, quick_start, type_in,
                               wait_until_whole)
 
@@ -88,7 +88,7 @@ def test_behind_a_firewall(firewall, new_site, steps):
 
     # The gate cannot stop writes to the hosts' shared directory, so a VM on NBD replaces web.
     first.run("holdfast", "vm", "stop", "web", "--force")
-    first.run("holdfast", "vm", "remove", "web", "--yes")
+    within(60, "web is removed", lambda: first.run("holdfast", "vm", "remove", "web", "--yes"))
     guest = site.new_guest("db").protect(first)
     within(120, "all hosts use the gate", lambda: all(host.get("isGated") for host in first.status()["hosts"]))
     reload()
@@ -121,8 +121,7 @@ def test_an_old_libvirt_is_refused(new_site, steps):
     site = new_site(None, count=1)
     host, = site.hosts
     host.run("virsh", "destroy web; undefine web")
-    run("cp", "-a", old_libvirt_system(), site.shared.parent / "old")
-    run("sh", "-c", f"tar -C {site.shared.parent} -c old | nsenter -t $(pgrep -P {host.container.pid} -x systemd) -m tar -x -C /")
+    run("cp", "-a", old_libvirt_system(), host.root / "old")
     (host.root / "old/etc/libvirt").mkdir(exist_ok=True)
     (host.root / "old/etc/libvirt/libvirtd.conf").write_text('auth_unix_rw = "none"\nauth_unix_ro = "none"\n')
     (host.root / "old/etc/libvirt/qemu.conf").write_text('user = "root"\ngroup = "root"\n')
@@ -246,3 +245,53 @@ def test_a_rolling_upgrade_of_qemu(new_site, steps):
     within(PATIENCE, "Linux has booted again", lambda: linux_writes()[0] != boot, every=5)
     assert (site.shared / "ide.img").read_bytes()[516] == 1, "the guest without virtio has only migrated"
     assert "cannot" not in says(first, "pool", "check", "--vms") + says(first, "pool", "reboot", "--dry-run")
+
+
+@pytest.mark.kernel
+def test_selinux_enforcing(new_pool, software, steps):
+    """The quick start, a migration and a UEFI guest's failover cause no kind of denial that plain libvirt does not cause."""
+    def denials(host):
+        lines = re.findall("(?:avc: +denied|SELINUX_ERR|type=1401).*", host.run("dmesg", "--read-clear").stdout)
+        return {tuple(re.findall(r"(?:context=\w+:\w+:|tclass=)(\w+)", line)): line for line in lines}
+
+    def findings(host):
+        return set(re.findall("no-selinux-module|selinux-boolean|no-hook|no-migration", says(host, "pool", "check")))
+
+    site = new_pool(kind=SELinuxSite).start(software)
+    first, second, third = site.hosts
+    steps = [(number, command.replace("nfs://10.0.0.10/export/holdfast", site.statefile) + " --allow-softdog" * (" pool " in command))
+             for number, command in steps]
+    type_in(site, steps[:3])
+    usual = {}
+    for host in site.hosts:
+        make_vm(host, "plain")
+        host.run("virsh", "destroy plain; undefine plain")
+        usual |= {kind: line for kind, line in denials(host).items() if "holdfast" not in line}
+    print("without a pool:", *usual, sep="\n")
+    make_vm(first, "web")
+    follow_the_readme(site, steps[3:])
+    migrate_over_ssh(site)
+    assert ":svirt_t:" in first.run("ps", "-o", "label=", "-C", "qemu-system-x86").stdout
+    assert not findings(second)
+    first.run("sh", "-c", "virsh dumpxml --migratable web >/srv/web.xml")
+    assert "Hook script execution failed" in second.run("virsh", "create", "/srv/web.xml", check=False).stdout
+
+    second.run("sh", "-ec", "mkdir /srv/state; holdfast pool set guest-state-directory=/srv/state; truncate -s 1M /srv/efi.img")
+    second.run("virt-install", "--name", "efi", "--memory", 128, "--virt-type", "qemu", "--osinfo", "generic", "--import", "--machine", "q35",
+               "--boot", "uefi", "--tpm", "none", "--graphics", "none", "--network", "none", "--noautoconsole", "--disk", "/srv/efi.img,cache=none")
+    second.run("holdfast", "vm", "protect", "efi", check=False)
+    wait_until_whole(site)
+    found = denials(second)
+    second.power_off()
+    within(PATIENCE, "efi runs with its restored variables", lambda: place_of(site, "efi"), every=5)
+    assert place_of(site, "efi").run("cat", "/var/lib/libvirt/qemu/nvram/efi_VARS.fd.holdfast").stdout.strip().isdigit()
+    first.run("holdfast", "vm", "stop", "efi", "--force")
+    for host in first, third:
+        assert host.run("getenforce").stdout == "Enforcing"
+        found |= denials(host)
+    assert not [line for kind, line in found.items() if kind not in usual or "holdfast" in line]
+
+    third.run("sh", "-ec", f"{PACKAGE_STEP} unload-policy; setsebool virt_use_nfs off")
+    assert {"no-selinux-module", "selinux-boolean"} <= findings(first)
+    third.run("sh", "-ec", f"{PACKAGE_STEP} load-policy; setsebool virt_use_nfs on")
+    within(180, "the remedies help", lambda: not findings(first), every=10)

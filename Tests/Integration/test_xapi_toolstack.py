@@ -30,7 +30,7 @@ def test_toolstack(pool):
     within(60, "lab3 is fenced", lambda: pool.boots()["lab3"] != boots["lab3"])
     pool.wait_until_whole()
     pool.cli("lab1", "why", "lab3", says="XAPI failed")
-    pool.expect_messages("HOST_FENCED", "Host lab3 is fenced.*last words.*XAPI failed")
+    pool.expect_messages("HOST_FENCED", "Host lab3 is fenced.*fence reason.*XAPI failed")
     expect("Host lab1 handed its role over" in pool.messages("COORDINATOR_CHANGED")[0], "XAPI hears of the handover")
 
 

@@ -8,7 +8,7 @@ import pytest
 from lab import run
 
 pytestmark = [pytest.mark.xapi, pytest.mark.needs("rpm", "busybox"),
-              pytest.mark.skipif(os.geteuid() != 0, reason="it mounts and enters a root folder, which needs root")]
+              pytest.mark.skipif(os.geteuid() != 0, reason="it mounts and enters a root directory, which needs root")]
 
 STACK = "/usr/libexec/xapi/cluster-stack/holdfast"
 # It stands in for modprobe, journalctl and systemctl, and accepts only the expected commands, which systemd 219 has.

@@ -38,7 +38,7 @@ struct DocumentTests {
         }
     }
 
-    @Test("every source file or folder that the documents name exists")
+    @Test("every source file or directory that the documents name exists")
     func namedFilesExist() throws {
         let manager = FileManager.default
         let root = SourceTree.root
@@ -61,10 +61,11 @@ struct DocumentTests {
     @Test("every document, script or source file that a comment names exists")
     func filesInCommentsExist() throws {
         var paths = try FileManager.default.contentsOfDirectory(atPath: SourceTree.root).map { "/" + $0 }
-        for folder in ["docs", "scripts", "findings", "Benchmarks", "Sources", "Tests"] {
-            paths += try FileManager.default.subpathsOfDirectory(atPath: "\(SourceTree.root)/\(folder)").map {
-                "/\(folder)/\($0)"
-            }
+        for directory in ["docs", "scripts", "findings", "Benchmarks", "Sources", "Tests"] {
+            paths += try FileManager.default.subpathsOfDirectory(atPath: "\(SourceTree.root)/\(directory)")
+                .map {
+                    "/\(directory)/\($0)"
+                }
         }
         for file in try SourceTree.files(in: "Sources") + SourceTree.files(in: "Tests") {
             for line in file.lines where line.drop(while: { $0 == " " }).hasPrefix("//") {
@@ -115,11 +116,11 @@ struct DocumentTests {
         var documents = ["README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md"]
         documents += try SourceTree.files(in: "docs", suffixes: [".md"]).map(\.path)
         for document in documents {
-            let folder = document.split(separator: "/").dropLast().joined(separator: "/")
+            let directory = document.split(separator: "/").dropLast().joined(separator: "/")
             for piece in try SourceTree.text(of: document).split(separator: "](").dropFirst() {
                 let target = piece.prefix { $0 != ")" && $0 != "#" }
                 if target.isEmpty || target.contains("://") { continue }
-                let path = SourceTree.root + "/" + (folder.isEmpty ? "" : folder + "/") + target
+                let path = SourceTree.root + "/" + (directory.isEmpty ? "" : directory + "/") + target
                 #expect(manager.fileExists(atPath: path), "\(document) links to \(target)")
             }
         }

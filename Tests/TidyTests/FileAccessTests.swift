@@ -14,7 +14,7 @@ struct FileAccessTests {
     ]
 
     private func files(_ suffixes: [String]) throws -> [SourceFile] {
-        try SourceTree.files(in: "Sources", suffixes: suffixes).filter { Self.shipped.contains($0.folder) }
+        try SourceTree.files(in: "Sources", suffixes: suffixes).filter { Self.shipped.contains($0.directory) }
     }
 
     /// Those of `functions` that the line calls, as far as they are not methods or declarations.
@@ -37,7 +37,9 @@ struct FileAccessTests {
         let phrases = ["Data(contentsOf:", "String(contentsOf:", ".write(to: URL", ".write(to: url"]
         for file in try files([".swift"]) {
             for (line, word) in file.uses(of: banned) {
-                Issue.record("\(file.path):\(line): \(word): use SmallFile, WholeFile, Folder or Descriptor")
+                Issue.record(
+                    "\(file.path):\(line): \(word): use SmallFile, WholeFile, Directory or Descriptor"
+                )
             }
             let code = file.code.filter { !$0.isWhitespace }
             for phrase in phrases where code.contains(phrase.filter { $0 != " " }) {

@@ -85,11 +85,15 @@ struct HabitTests {
         let banned: Set = [
             "trouble", "patience", "wish", "wishe", "tell", "keeper", "desk", "courier", "board",
         ]
-        let shippedFolders = ["Manager", "CommandLine", "Daemon"].map { "Sources/\($0)/" }
+        let shippedDirectories = ["Manager", "CommandLine", "Daemon"].map { "Sources/\($0)/" }
         for file in try everything() where file.isSwift {
-            let isShipped = shippedFolders.contains(where: file.path.hasPrefix)
+            let isShipped = shippedDirectories.contains(where: file.path.hasPrefix)
             let banned = banned.union(
-                isShipped ? ["objection", "hindrance", "shortcoming", "book", "sight"] : []
+                isShipped
+                    ? [
+                        "objection", "hindrance", "shortcoming", "book", "sight", "folder", "ledger", "trial",
+                        "mend",
+                    ] : []
             )
             for (index, line) in file.codeLines.enumerated() {
                 var word = ""
@@ -107,7 +111,17 @@ struct HabitTests {
 
     private func managersAndShells() throws -> [SourceFile] {
         try SourceTree.files(in: "Sources").filter {
-            ["Manager", "CommandLine", "Daemon"].contains($0.folder)
+            ["Manager", "CommandLine", "Daemon"].contains($0.directory)
+        }
+    }
+
+    @Test("a function's verb says what it does: apply, consume, record or sync, and not take, note or follow")
+    func verbsAreStandard() throws {
+        for file in try SourceTree.files(in: "Sources") {
+            for (index, line) in file.codeLines.enumerated() where line.contains("func ") {
+                let isVague = line.contains(/func (take(?!Over)|note|follow)[A-Z(<]/)
+                #expect(!isVague, "\(file.path):\(index + 1)")
+            }
         }
     }
 
@@ -132,6 +146,20 @@ struct HabitTests {
                 #expect(other == nil, "\(name) is in \(file.path) and in \(other ?? "")")
             }
         }
+    }
+
+    @Test("each field that the parts of the manager's loop share has one writer")
+    func sharedFieldsHaveOneWriter() throws {
+        let assignment = /(?:^|[\s({,])((?:view|digest|hypervisor)\.\w+)[\w.?\[\]]*\)? \+?=\s/
+        var writers: [Substring: String] = [:]
+        for file in try SourceTree.files(in: "Sources/Manager/ManagerCore/Host/Loop")
+        where file.name != "ManagerLoop.swift" {
+            for field in file.codeLines.flatMap({ $0.matches(of: assignment) }).map(\.1) {
+                let other = writers.updateValue(file.name, forKey: field) ?? file.name
+                #expect(other == file.name, "\(file.name) and \(other) both write \(field)")
+            }
+        }
+        #expect(writers["hypervisor.drifts"] == "DefinitionFollower.swift")
     }
 
     @Test("a host is called a host")

@@ -4,11 +4,13 @@ import Testing
 struct LayerTests {
     @Test("every target that the rules name exists, and the engine is part of the core")
     func rulesNameTargets() throws {
-        let folders = try SourceTree.folders()
+        let directories = try SourceTree.directories()
         for target in Layers.core.union(Layers.importers.values.joined()) {
-            #expect(folders[target] != nil, "\(target) was not found below \(SourceTree.root)")
+            #expect(directories[target] != nil, "\(target) was not found below \(SourceTree.root)")
         }
-        for (target, folder) in folders where folder == "Engine" { #expect(Layers.core.contains(target)) }
+        for (target, directory) in directories where directory == "Engine" {
+            #expect(Layers.core.contains(target))
+        }
     }
 
     @Test("the command line and the lab do not link the manager")
@@ -16,23 +18,23 @@ struct LayerTests {
         for file in try SourceTree.files(in: "Sources")
         where file.imports.contains(where: { ["ManagerCore", "ManagerRuntime"].contains($0.module) }) {
             let isAllowed =
-                ["Manager", "Proof"].contains(file.folder) || file.target == "holdfast-large-pool"
+                ["Manager", "Proof"].contains(file.directory) || file.target == "holdfast-large-pool"
             #expect(isAllowed, "\(file.path)")
         }
     }
 
-    @Test("a target imports only what its folder may reach")
+    @Test("a target imports only what its directory may reach")
     func importsGoDown() throws {
-        let folders = try SourceTree.folders()
+        let directories = try SourceTree.directories()
         for file in try SourceTree.files(in: "Sources") {
             for (line, module) in file.imports {
-                let objection = Layers.objection(to: module, in: file.target, folders: folders)
+                let objection = Layers.objection(to: module, in: file.target, directories: directories)
                 #expect(objection == nil, "\(file.path):\(line): import \(module): \(objection ?? "")")
             }
         }
     }
 
-    @Test("the folders of the manager's core depend on each other in one direction")
+    @Test("the directories of the manager's core depend on each other in one direction")
     func managerRolesAreLayers() throws {
         let files = try SourceTree.files(in: "Sources").filter { $0.target == "ManagerCore" }
         let byRole = Dictionary(grouping: files) { String($0.path.split(separator: "/")[3]) }

@@ -1,6 +1,6 @@
 /// The rules of docs/internals/architecture.md about what each target may import.
 enum Layers {
-    /// The folders below `Sources`, and the other folders from which each may import.
+    /// The directories below `Sources`, and the other directories from which each may import.
     static let reach: [String: Set<String>] = [
         "Engine": [],
         "System": ["Engine"],
@@ -19,7 +19,7 @@ enum Layers {
         "FailoverPlanner", "ManagerCore", "RecordStorage",
     ]
 
-    /// The folders of `ManagerCore`, lowest first; a file names no type of a later one.
+    /// The directories of `ManagerCore`, lowest first; a file names no type of a later one.
     static let managerRoles = ["Record", "Master", "Host", "Reports", "Services"]
 
     /// The targets that may import each C module.
@@ -46,10 +46,10 @@ enum Layers {
 
     /// Why `target` may not import `module`; nil when it may.
     ///
-    /// `folders` has the folder of each of our targets.
-    static func objection(to module: String, in target: String, folders: [String: String]) -> String? {
-        guard let own = folders[target], let reach = reach[own] else {
-            return "\(target) is in none of the folders of Tests/TidyTests/Layers.swift"
+    /// `directories` has the directory of each of our targets.
+    static func objection(to module: String, in target: String, directories: [String: String]) -> String? {
+        guard let own = directories[target], let reach = reach[own] else {
+            return "\(target) is in none of the directories of Tests/TidyTests/Layers.swift"
         }
         if let importers = importers[module] {
             return importers.contains(target) ? nil : "only \(importers.sorted()) may import it"
@@ -57,9 +57,10 @@ enum Layers {
         if core.contains(target), !core.contains(module), module != "Synchronization" {
             return "the core imports only itself and Synchronization"
         }
-        guard let folder = folders[module] else { return nil }
+        guard let directory = directories[module] else { return nil }
         if module.hasPrefix("holdfast") { return "it is a program" }
-        return folder == own || reach.contains(folder) ? nil : "\(own) does not import from \(folder)"
+        return directory == own || reach.contains(directory)
+            ? nil : "\(own) does not import from \(directory)"
     }
 
     /// Whether a file may hold `unsafe` code: it is part of a layer over C, or of the simulator.
@@ -67,7 +68,7 @@ enum Layers {
         if core.contains(file.target) {
             return ["AlignedBuffer.swift", "WordAccess.swift", "Boxed.swift"].contains(file.name)
         }
-        return ["System", "Proof"].contains(file.folder) || file.target == "LabPlatform"
+        return ["System", "Proof"].contains(file.directory) || file.target == "LabPlatform"
             || file.imports.contains { importers[$0.module] != nil }
             || file.path.contains("/Commands/Terminal/")
     }

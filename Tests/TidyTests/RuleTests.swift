@@ -45,7 +45,7 @@ struct RuleTests {
         ]
     )
     func objections(module: String, target: String, isAllowed: Bool) throws {
-        let objection = Layers.objection(to: module, in: target, folders: try SourceTree.folders())
+        let objection = Layers.objection(to: module, in: target, directories: try SourceTree.directories())
         #expect((objection == nil) == isAllowed)
     }
 

@@ -3,7 +3,7 @@ import Synchronization
 
 /// One file of the source tree.
 struct SourceFile {
-    /// The target that it belongs to: the second folder below `Sources` or `Tests`.
+    /// The target that it belongs to: the second directory below `Sources` or `Tests`.
     let target: String
     /// The path from the package's root.
     let path: String
@@ -14,8 +14,8 @@ struct SourceFile {
 
     /// The last part of the path.
     var name: String { String(path.split(separator: "/").last ?? "") }
-    /// The first folder below `Sources` or `Tests`.
-    var folder: String { String(path.split(separator: "/").dropFirst().first ?? "") }
+    /// The first directory below `Sources` or `Tests`.
+    var directory: String { String(path.split(separator: "/").dropFirst().first ?? "") }
     var isSwift: Bool { path.hasSuffix(".swift") }
     var lines: [Substring] { text.split(separator: "\n", omittingEmptySubsequences: false) }
     var codeLines: [Substring] { code.split(separator: "\n", omittingEmptySubsequences: false) }
@@ -64,7 +64,7 @@ struct SourceFile {
 
 /// The files below `Sources` and `Tests`, as they are on disk next to this test.
 enum SourceTree {
-    /// The package's root: three folders above this file.
+    /// The package's root: three directories above this file.
     static let root: String = {
         var parts = #filePath.split(separator: "/", omittingEmptySubsequences: false)
         parts.removeLast(3)
@@ -76,28 +76,28 @@ enum SourceTree {
         try String(contentsOf: URL(filePath: root + "/" + path), encoding: .utf8)
     }
 
-    /// Every source file below `folder`, in the order of the paths.
-    static func files(in folder: String, suffixes: [String] = [".swift"]) throws -> [SourceFile] {
+    /// Every source file below `directory`, in the order of the paths.
+    static func files(in directory: String, suffixes: [String] = [".swift"]) throws -> [SourceFile] {
         try cache.withLock { cache in
-            let key = [folder] + suffixes
-            let files = try cache[key] ?? read(folder, suffixes)
+            let key = [directory] + suffixes
+            let files = try cache[key] ?? read(directory, suffixes)
             cache[key] = files
             return files
         }
     }
 
-    /// The folder below `Sources` of each Swift target.
-    static func folders() throws -> [String: String] {
-        Dictionary(try files(in: "Sources").map { ($0.target, $0.folder) }) { first, _ in first }
+    /// The directory below `Sources` of each Swift target.
+    static func directories() throws -> [String: String] {
+        Dictionary(try files(in: "Sources").map { ($0.target, $0.directory) }) { first, _ in first }
     }
 
     private static let cache = Mutex<[[String]: [SourceFile]]>([:])
 
-    private static func read(_ folder: String, _ suffixes: [String]) throws -> [SourceFile] {
-        let base = root + "/" + folder + "/"
+    private static func read(_ directory: String, _ suffixes: [String]) throws -> [SourceFile] {
+        let base = root + "/" + directory + "/"
         let names = try FileManager.default.subpathsOfDirectory(atPath: base).sorted()
         return try names.filter { name in suffixes.contains { name.hasSuffix($0) } }.map { name in
-            let path = folder + "/" + name
+            let path = directory + "/" + name
             let text = try text(of: path)
             let parts = name.split(separator: "/")
             let target = String(parts[parts.count > 2 ? 1 : 0])

@@ -24,11 +24,11 @@ tests:
       - {series: 'holdfast_problem{kind="host-fenced",subject="a"}', values: "1"}
       - {series: 'holdfast_problem{kind="host-storage-lost",subject="b"}', values: "1"}
       - {series: 'holdfast_problem{kind="manager-silent",subject="c"}', values: "1"}
-      - {series: 'holdfast_problem{kind="machine-down",subject="d"}', values: "1"}
-      - {series: 'holdfast_problem{kind="machine-twice",subject="e"}', values: "1"}
-      - {series: 'holdfast_problem{kind="machine-at-risk",subject="f"}', values: "1"}
+      - {series: 'holdfast_problem{kind="vm-down",subject="d"}', values: "1"}
+      - {series: 'holdfast_problem{kind="vm-twice",subject="e"}', values: "1"}
+      - {series: 'holdfast_problem{kind="vm-at-risk",subject="f"}', values: "1"}
       - {series: 'holdfast_problem{kind="fence-agent-lied",subject="g"}', values: "1"}
-      - {series: 'holdfast_problem{kind="machine-cut-off",subject="h"}', values: "1"}
+      - {series: 'holdfast_problem{kind="vm-cut-off",subject="h"}', values: "1"}
       - {series: 'holdfast_problem{kind="rule-broken",subject="i"}', values: "1"}
       - {series: 'holdfast_problem{kind="statefile-lost"}', values: "1"}
       - {series: 'holdfast_problem{kind="cannot-fail-over"}', values: "1"}

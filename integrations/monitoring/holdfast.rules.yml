@@ -7,14 +7,14 @@ groups:
   - name: holdfast-pool
     rules:
       - alert: HoldfastProblem
-        expr: max by (job, pool, kind, subject) (holdfast_problem{kind!~"machine-at-risk|vm-unverified|rule-broken|over-committed"}) == 1
+        expr: max by (job, pool, kind, subject) (holdfast_problem{kind!~"vm-at-risk|vm-unverified|rule-broken|over-committed"}) == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.kind }} {{ $labels.subject }}"
           description: "Run 'holdfast status'."
           runbook_url: file:///usr/share/holdfast/alerts.md#holdfastproblem
       - alert: HoldfastRisk
-        expr: max by (job, pool, kind, subject) (holdfast_problem{kind=~"machine-at-risk|vm-unverified|rule-broken|over-committed"}) == 1
+        expr: max by (job, pool, kind, subject) (holdfast_problem{kind=~"vm-at-risk|vm-unverified|rule-broken|over-committed"}) == 1
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.kind }} {{ $labels.subject }}"

@@ -10,7 +10,7 @@ package enum CommandAnswers {
     struct Receivers: Codable { var receivers: [ReceiverReport] }
     struct Differences: Codable { var differences: [SettingDifference] }
     struct Mirrors: Codable { var mirrors: [MirrorReport] }
-    struct Trials: Codable { var hosts: [String: TrialOutcome] }
+    struct TestFailovers: Codable { var hosts: [String: TestFailoverOutcome] }
 
     /// By the command's words: the types of its documents, which depend on its options.
     package static var all: [String: [any Decodable.Type]] {
@@ -31,7 +31,7 @@ package enum CommandAnswers {
         add(RequestStatus.self, "pool reboot")
         add(Accepted.self, "pool reboot")
         add(ProtectionOutcome.self, "vm protect, vm release")
-        add(Trials.self, "vm test-failover")
+        add(TestFailovers.self, "vm test-failover")
         add(RequestStatus.self, "vm set, vm start, vm stop, vm migrate, vm move-disk, vm remove")
         add(RequestStatus.self, "rule add, rule remove, host set, host maintenance")
         add(RequestStatus.self, "host confirm-off, pool set, pool shutdown, pool import")
@@ -42,7 +42,7 @@ package enum CommandAnswers {
         add(HostLossReport.self, "host what-if")
         add(EvacuationReport.self, "host maintenance")
         add(Accepted.self, "host fence, host confirm-dead, host confirm-off")
-        add(Accepted.self, "host clear-hold-out, host emergency-ha-disable, pool ha-disable")
+        add(Accepted.self, "host clear-quarantine, host emergency-ha-disable, pool ha-disable")
         add(Accepted.self, "pool set-master, pool force-form")
         add(FenceListReport.self, "fence list, fence test, fence verify")
         add(NewToken.Shown.self, "pool create, pool tokens new")

@@ -17,7 +17,7 @@ package struct Holdfast: ParsableCommand {
               vm list           Where each VM runs
               why               Why a host or a VM is as it is
               history           What was down, when and why
-              pool check        What would fail, and how to mend it
+              pool check        What would fail, and how to repair it
 
             Work on it:
               vm start          Start a VM on the best host

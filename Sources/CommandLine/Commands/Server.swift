@@ -34,7 +34,7 @@ enum Server: String {
             // In these two cases the units do not start.
             guard SmallFile.exists(DaemonSettings.defaultFile) else { return Self.noPool }
             do { _ = try DaemonSettings(contentsOf: DaemonSettings.defaultFile) } catch {
-                if error.isRemoved { return ConfigurationFolder.removal }
+                if error.isRemoved { return ConfigurationDirectory.removal }
             }
         }
         let consequence =

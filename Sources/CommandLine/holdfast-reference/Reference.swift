@@ -12,7 +12,7 @@ struct Reference: ParsableCommand {
         commandName: "holdfast-reference",
         abstract: "Print every setting, condition, command and exit status as Markdown.",
         discussion: """
-            The command needs neither root nor a pool. The documentation site is built from its output.
+            The command needs neither root nor a pool. Its output is docs/reference/settings.md.
 
             EXAMPLE: holdfast-reference | less
             EXAMPLE: holdfast-reference --schemas schemas
@@ -30,7 +30,7 @@ struct Reference: ParsableCommand {
 
     func run() throws {
         guard let schemas else { return print(Self.page) }
-        try Folder.make(schemas)
+        try Directory.make(schemas)
         for (words, answers) in CommandAnswers.all {
             let schema = try JSONSchema(title: "holdfast \(words) --json", answers: answers)
             let bytes = try schema.jsonBytes(isOneLine: false)
@@ -53,6 +53,8 @@ struct Reference: ParsableCommand {
     static var page: String {
         let head = """
             # Settings and commands
+
+            <!-- Do not edit: 'make docs' prints this page from the code, with holdfast-reference. -->
 
             Most pools need no setting: `pool create` and `pool join` write \
             what they find out about a host, and the rest has a default. An empty value restores the default.

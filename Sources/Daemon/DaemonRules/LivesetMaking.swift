@@ -62,7 +62,7 @@ extension LivesetReport {
         guard liveset.count > members.count else { return }
         failed = IncarnationsReport(engine, hosts: hosts).hosts.filter { $0.hasFailed && !$0.isCertified }.map
         {
-            FailedLife(
+            FailedIncarnation(
                 row: $0.row,
                 number: $0.number,
                 removedIn: $0.removedIn,
@@ -98,7 +98,7 @@ extension LossReport {
             if loss.storageLostAt < .distantFuture {
                 report.storageLostAtNanoseconds = max(loss.storageLostAt, start).nanoseconds
             } else if let fence = peer.lastFence {
-                report.lastWords = peer.lastWords.text
+                report.fenceReason = peer.fenceReason.text
                 if peer.phase == .fenced, peer.incarnation.number == loss.number {
                     report.fence = report.fence ?? SelfFenceWord(fence)
                 }

@@ -39,8 +39,8 @@ package enum PermitRule {
         let number = status.view.entries[master].number.rawValue
         guard command.masterIncarnation == number else {
             throw refusal(
-                "the order is from a master with membership \(command.masterIncarnation), but the master of"
-                    + " view \(epoch) has membership \(number)"
+                "the order is from a master with incarnation \(command.masterIncarnation), but the master of"
+                    + " view \(epoch) has incarnation \(number)"
             )
         }
         guard status.leaseUntil > now else {
@@ -52,7 +52,7 @@ package enum PermitRule {
         return StartPermit(leaseUntilNanoseconds: status.leaseUntil.nanoseconds)
     }
 
-    private static func refusal(_ sentence: String) -> AdminFailure {
-        AdminFailure(.notPermitted, "no guest may be started: \(sentence)")
+    private static func refusal(_ message: String) -> AdminFailure {
+        AdminFailure(.notPermitted, "no guest may be started: \(message)")
     }
 }

@@ -20,17 +20,17 @@ extension JoinObstacleWord {
     package init(_ obstacle: JoinObstacle) {
         switch obstacle {
         case .noStatefile: self = .noStatefile
-        case .quarantine: self = .quarantine
+        case .lateWriteWait: self = .lateWriteWait
         case .notHeard: self = .notHeard
         case .waitingForHosts: self = .waitingForHosts
         case .notCertified: self = .notCertified
-        case .heldOut: self = .heldOut
+        case .quarantined: self = .quarantined
         case .poolDisabled: self = .poolDisabled
         case .watchdog: self = .watchdog
         case .guestsFromBefore: self = .guestsFromBefore
         case .olderVersion: self = .olderVersion
-        case .otherLife: self = .otherLife
-        case .earlierLife: self = .earlierLife
+        case .otherIncarnation: self = .otherIncarnation
+        case .earlierIncarnation: self = .earlierIncarnation
         }
     }
 }

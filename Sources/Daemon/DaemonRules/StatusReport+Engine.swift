@@ -116,6 +116,6 @@ extension HostReport {
         recentRemovals = Int(row.recentRemovals)
         selfFences = Int(row.selfFences)
         lastFence = row.lastFence.map { SelfFenceWord($0) }
-        lastWords = row.lastWords.text
+        fenceReason = row.fenceReason.text
     }
 }

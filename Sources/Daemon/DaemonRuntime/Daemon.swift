@@ -69,12 +69,12 @@ struct Daemon {
             ),
             log: log
         )
-        let former = FormerLife(reading: settings.paths.stateDirectory, log)
+        let former = FormerIncarnation(reading: settings.paths.stateDirectory, log)
         let resumes = former.resumes(in: boot)
         let shared = DaemonSharedState(
             settings: settings,
             startedAt: startedAt,
-            guests: GuestLedger(mayHaveInherited: resumes)
+            guests: GuestTracker(mayHaveInherited: resumes)
         )
         reportStart(shared)
         if let record = former.found?.record, record.mark == .held, record.boot != boot {
@@ -113,7 +113,7 @@ struct Daemon {
     private func guardHost(
         _ shared: DaemonSharedState,
         _ boot: BootID,
-        _ former: FormerLife,
+        _ former: FormerIncarnation,
         _ returns: ReturnStore,
         _ runs: RunStore
     ) throws(StartFailure) -> Bool {
@@ -130,7 +130,7 @@ struct Daemon {
         guard let found = try waitForHeader(shared, bridgeWaker, disarmed, recovery),
             recovery?.permitsEngine() != false
         else { return false }
-        let recordings = FlightFolder(
+        let recordings = FlightDirectory(
             directory: settings.paths.flightDirectory,
             limit: settings.flight.fileLimit
         )
@@ -148,8 +148,15 @@ struct Daemon {
             run: run,
             recovery?.mailbox
         )
-        let isHeldOut = run.engine.holdOut != nil
-        restartsGracefully = try bridge(shared, returns, runs, bridgeWaker, isHeldOut: isHeldOut, formerEnd)
+        let isQuarantined = run.engine.quarantine != nil
+        restartsGracefully = try bridge(
+            shared,
+            returns,
+            runs,
+            bridgeWaker,
+            isQuarantined: isQuarantined,
+            formerEnd
+        )
         return restartsGracefully
     }
 
@@ -272,7 +279,7 @@ struct Daemon {
                 log.write(
                     .waitingToJoin,
                     .error,
-                    "\(JoinSentence.noStatefile) \(failure)",
+                    "\(JoinMessage.noStatefile) \(failure)",
                     ["REASON": "no-statefile"]
                 )
                 notice("STATUS=cannot access the heartbeat disk: \(failure)", nil)
@@ -297,7 +304,7 @@ struct Daemon {
         _ returns: ReturnStore,
         _ runs: RunStore,
         _ waker: Waker,
-        isHeldOut: Bool,
+        isQuarantined: Bool,
         _ formerEnd: FormerEnd?
     ) throws(StartFailure) -> Bool {
         guard let parts = shared.parts else {
@@ -309,7 +316,7 @@ struct Daemon {
             log: log,
             returns: returns,
             runs: runs,
-            isHeldOut: isHeldOut,
+            isQuarantined: isQuarantined,
             formerEnd: formerEnd,
             notice: notice
         )

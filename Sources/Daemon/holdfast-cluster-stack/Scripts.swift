@@ -56,7 +56,7 @@ struct Scripts {
         let clock = BootClock()
         let deadline = clock.now() + .seconds(10)
         while true {
-            let reply = StackSession.isRunning ? run("holdfast", ["host", "clear-hold-out"]) : run(.clear)
+            let reply = StackSession.isRunning ? run("holdfast", ["host", "clear-quarantine"]) : run(.clear)
             if [.success, .invalidConfiguration].contains(reply.code) || clock.now() > deadline {
                 return reply
             }
@@ -79,7 +79,7 @@ struct Scripts {
             )
         }
         do {
-            try Folder.make(StackSession.directory)
+            try Directory.make(StackSession.directory)
             var weights = try StackSession.weights.read() ?? [:]
             weights[name] = weight == 0 ? nil : "\(weight)"
             guard weights.count <= 16 else {

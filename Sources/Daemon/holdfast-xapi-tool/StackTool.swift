@@ -64,8 +64,8 @@ struct StackTool {
                 "\(file) has no element <xhad-config>; name XAPI's xhad.conf"
             )
         }
-        try Folder.make(settings.paths.stateDirectory)
-        try Folder.make(settings.paths.runDirectory)
+        try Directory.make(settings.paths.stateDirectory)
+        try Directory.make(settings.paths.runDirectory)
         if xapi.derivesKey {
             try StackTool.deriveKey(for: xapi.generation, in: settings.paths.stateDirectory)
         }
@@ -154,7 +154,8 @@ struct StackTool {
             try ProtectionMark.clear()
             throw StackReply.poolDisabled
         }
-        // Joining frees the lock of this host's former life. Only a starting XAPI asks for the lock again.
+        // Joining frees the lock of this host's former incarnation. Only a starting XAPI asks for the lock
+        // again.
         if let master = look.newest.master, master == header.host(named: settings.host.name),
             !Dom0.isCalledByXAPI
         {

@@ -12,7 +12,7 @@ struct RoundFacts: BitwiseCopyable, StateCodable {
     var slotsRead = false
     var ballotsRead = false
     var unsettledSubBlocks: UInt8 = 0
-    var formerLivesSettled = false
+    var formerIncarnationsSettled = false
 
     init() {}
 
@@ -24,7 +24,7 @@ struct RoundFacts: BitwiseCopyable, StateCodable {
         (slotWrite, ballotWrite) = (result.slotWrite, result.ballotWrite)
         (slotsRead, ballotsRead) = (result.slotsRead, result.ballotsRead)
         unsettledSubBlocks = result.unsettledSubBlocks
-        formerLivesSettled = result.formerLivesSettled
+        formerIncarnationsSettled = result.formerIncarnationsSettled
     }
 
     func put(into result: RoundResult) {
@@ -35,7 +35,7 @@ struct RoundFacts: BitwiseCopyable, StateCodable {
         (result.slotWrite, result.ballotWrite) = (slotWrite, ballotWrite)
         (result.slotsRead, result.ballotsRead) = (slotsRead, ballotsRead)
         result.unsettledSubBlocks = unsettledSubBlocks
-        result.formerLivesSettled = formerLivesSettled
+        result.formerIncarnationsSettled = formerIncarnationsSettled
     }
 
     mutating func code(in coder: inout StateCoder) {
@@ -49,6 +49,6 @@ struct RoundFacts: BitwiseCopyable, StateCodable {
         coder.code(&slotsRead)
         coder.code(&ballotsRead)
         coder.code(&unsettledSubBlocks)
-        coder.code(&formerLivesSettled)
+        coder.code(&formerIncarnationsSettled)
     }
 }

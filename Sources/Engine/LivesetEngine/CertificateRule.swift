@@ -85,13 +85,13 @@ struct CertificateRule {
         number: IncarnationNumber,
         _ mutation: Mutation = Mutation()
     ) -> CertificateClause? {
-        if mutation.tombstoneOfAnotherLife, record.tombstone.number != .none { return .tombstone }
+        if mutation.tombstoneOfAnotherIncarnation, record.tombstone.number != .none { return .tombstone }
         if record.tombstone.number == number && record.tombstone.nonce == record.newest.nonce
             && record.newest.number == number
         {
             return .tombstone
         }
-        if record.onlyLife > number { return .newBoot }
+        if record.onlyIncarnation > number { return .newBoot }
         if record.confirmed == number && number != .none { return record.confirmedBy }
         return nil
     }

@@ -34,9 +34,9 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case view2aRead
     /// A heartbeat carried no promise, because a decided view was not published.
     case view2aSilent
-    /// A member may not decide yet: writes of its former lives may land.
-    case view3Quarantine
-    /// A heartbeat carried no promise, because writes of former lives may land.
+    /// A member may not decide yet: writes of its former incarnations may land.
+    case view3LateWriteWait
+    /// A heartbeat carried no promise, because writes of former incarnations may land.
     case view3NoPromise
     /// A sub-block with a write that may land was skipped.
     case view3Skipped
@@ -187,16 +187,16 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     /// Another host's slot asked to fence a host.
     case fault6Read
     /// A host stays out by itself.
-    case fault8HeldOut
-    /// An operator let a held-out host in.
+    case fault8Quarantined
+    /// An operator let a quarantined host in.
     case fault8Cleared
-    /// The former life ended in a whole-pool outage: its self-fence does not count.
+    /// The former incarnation ended in a whole-pool outage: its self-fence does not count.
     case fault8Forgiven
-    /// A held-out host joined, because no member of the pool was alive.
+    /// A quarantined host joined, because no member of the pool was alive.
     case fault8GaveWay
     /// The removal of a member that is known to be dead is proposed.
     case fault9Dead
-    /// The view that removes a dead member also admits that host's new life.
+    /// The view that removes a dead member also admits that host's new incarnation.
     case fault9Readmitted
     /// The removal of a host that fell silent after its notice is proposed.
     case fault10Silent
@@ -312,8 +312,8 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case join1TakenBack
     /// A number that was used up is followed by a new one.
     case join1NewNumber
-    /// A joiner waits for its former lives.
-    case join1Quarantine
+    /// A joiner waits for its former incarnations.
+    case join1LateWriteWait
     /// A joiner is not heard, or does not hear.
     case join1NotHeard
     /// A joiner waits before it opens the watchdog again.
@@ -396,18 +396,18 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     /// Recording the number as spent failed: no tombstone is issued.
     case inc1SpentFailed
     /// A heartbeat of an older number was ignored.
-    case inc1OldLife
+    case inc1OldIncarnation
     /// A slot of an older number was ignored.
     case inc1OldSlot
     /// An echo to another run of this host did not count.
     case inc1OtherRun
-    /// Every other life under this host's name was silent for long enough: a number may be taken.
+    /// Every other incarnation under this host's name was silent for long enough: a number may be taken.
     case inc2Over
-    /// This run found another life under its name and withdrew.
+    /// This run found another incarnation under its name and withdrew.
     case inc2Twin
-    /// Another life writes this host's row.
-    case inc2OtherLife
-    /// A host waits until its earlier life is over for certain.
+    /// Another incarnation writes this host's row.
+    case inc2OtherIncarnation
+    /// A host waits until its earlier incarnation is over for certain.
     case inc2Waits
     /// No lease was left.
     case fenceLeaseExpired

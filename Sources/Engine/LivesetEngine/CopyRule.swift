@@ -8,7 +8,7 @@ public enum StatefileDoubt: BitwiseCopyable, Sendable, Equatable {
     case divided(HostSet)
     /// This host's slot or ballot record is older than one that it read back earlier ([COPY-2]).
     case wentBack(found: UInt64, expected: UInt64)
-    /// This host's slot shows a life that is neither its current life nor a former one.
+    /// This host's slot shows an incarnation that is neither its current incarnation nor a former one.
     case otherWriter(Incarnation)
 }
 
@@ -18,7 +18,7 @@ public enum StatefileDoubt: BitwiseCopyable, Sendable, Equatable {
 /// this slot or a newer one, although a late write of the peer may hide it briefly. If the slot stays
 /// unchanged while the peer keeps reporting newer ones, the peer uses another copy.
 struct CopyRule: BitwiseCopyable {
-    /// A slot by life and sequence; later ones are larger.
+    /// A slot by incarnation and sequence; later ones are larger.
     struct Mark: BitwiseCopyable, Comparable {
         var number = IncarnationNumber.none
         var sequence: UInt64 = 0

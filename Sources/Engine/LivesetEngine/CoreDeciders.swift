@@ -39,16 +39,16 @@ package struct CoreDeciders {
         )
         self.pathMayRepeatWrites = pathMayRepeatWrites
         peers = (0..<3).map { PeerRecord(host: HostIndex($0)) }
-        let life = Incarnation(number: CoreDeciders.number, boot: BootID(1), nonce: RunNonce(1))
+        let current = Incarnation(number: CoreDeciders.number, boot: BootID(1), nonce: RunNonce(1))
         var slot = Slot(emptyFor: CoreDeciders.voucher)
-        slot.incarnation = life
+        slot.incarnation = current
         slot.phase = .member
         slot.epoch = CoreDeciders.oldEpoch
         slot.grace = timing.grace
         slot.certainlyDead = bound
         slot.watchdog = timing.watchdog
         for row in 0..<2 {
-            peers[row].newest = life
+            peers[row].newest = current
             peers[row].slot = slot
             peers[row].largestD = bound
             peers[row].largestG = timing.grace
@@ -94,8 +94,8 @@ package struct CoreDeciders {
             isMember: true,
             isStorageLive: voucher.isStorageLive,
             hasNewestView: true,
-            isQuarantineOver: voucher.isQuarantineOver,
-            hadGoodAfterQuarantine: voucher.isQuarantineOver
+            isLateWriteWaitOver: voucher.isLateWriteWaitOver,
+            hadGoodAfterLateWriteWait: voucher.isLateWriteWaitOver
         )
     }
 

@@ -23,8 +23,8 @@ package struct VictimLease: BitwiseCopyable {
 package struct VoucherState: BitwiseCopyable {
     /// The voucher's newest good round is younger than the storage timeout Ts.
     package var isStorageLive: Bool
-    /// Writes of the voucher's former lives can no longer land.
-    package var isQuarantineOver: Bool
+    /// Writes of the voucher's former incarnations can no longer land.
+    package var isLateWriteWaitOver: Bool
     /// The voucher has adopted the view that leaves the victim out.
     package var hasAdoptedRemoval: Bool
     /// The voucher granted the newest sequence that it received.
@@ -36,14 +36,14 @@ package struct VoucherState: BitwiseCopyable {
 
     package init(
         isStorageLive: Bool,
-        isQuarantineOver: Bool,
+        isLateWriteWaitOver: Bool,
         hasAdoptedRemoval: Bool,
         hasGrantedSequence: Bool,
         isVouchAcknowledged: Bool,
         slotUnderWayVouches: Bool?
     ) {
         self.isStorageLive = isStorageLive
-        self.isQuarantineOver = isQuarantineOver
+        self.isLateWriteWaitOver = isLateWriteWaitOver
         self.hasAdoptedRemoval = hasAdoptedRemoval
         self.hasGrantedSequence = hasGrantedSequence
         self.isVouchAcknowledged = isVouchAcknowledged

@@ -25,7 +25,7 @@ extension Engine {
     mutating func prepareBallot() -> BallotWrite? {
         round.stage = .idle
         // A host that disarms still finishes its ballot. Otherwise its rounds would repeat without a pause.
-        guard round.isQuarantineOver, round.hasSurveyed,
+        guard round.isLateWriteWaitOver, round.hasSurveyed,
             lifecycle == .member || lifecycle == .joining || lifecycle == .disabled
                 || lifecycle == .unguarded && proposer.isWriting
         else {

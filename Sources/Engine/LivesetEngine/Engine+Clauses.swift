@@ -99,11 +99,11 @@ extension Engine {
         }
     }
 
-    /// Marks a new life of `host`; call this before the peer's record is updated.
-    mutating func markLife(_ life: Incarnation, of host: HostIndex) {
+    /// Marks a new incarnation of `host`; call this before the peer's record is updated.
+    mutating func markIncarnation(_ peerIncarnation: Incarnation, of host: HostIndex) {
         let newest = peers[host.row].newest
-        guard newest.number != .none, newest.number < life.number else { return }
-        mark(life.boot == newest.boot ? .dead3SameBoot : .dead3NewBoot)
+        guard newest.number != .none, newest.number < peerIncarnation.number else { return }
+        mark(peerIncarnation.boot == newest.boot ? .dead3SameBoot : .dead3NewBoot)
     }
 
     mutating func markFence(_ reason: SelfFenceReason) {
@@ -120,19 +120,19 @@ extension Engine {
     mutating func markObstacle(_ obstacle: JoinObstacle) {
         switch obstacle {
         case .noStatefile: mark(.join2NoStatefile)
-        case .quarantine: mark(.join1Quarantine)
+        case .lateWriteWait: mark(.join1LateWriteWait)
         case .notHeard: mark(.join1NotHeard)
         case .waitingForHosts: mark(.join3Waiting)
         case .notCertified:
             mark(.join4NotCertified)
             if known.entries[own].standing != .member { markOutsider() }
-        case .heldOut: mark(.fault8HeldOut)
+        case .quarantined: mark(.fault8Quarantined)
         case .poolDisabled: mark(.leave2PoolDisabled)
         case .watchdog: mark(.join1Watchdog)
         case .olderVersion: mark(.view7TooOld)
         case .guestsFromBefore: mark(.join3GuestsFromBefore)
-        case .otherLife: mark(.inc2OtherLife)
-        case .earlierLife: mark(.inc2Waits)
+        case .otherIncarnation: mark(.inc2OtherIncarnation)
+        case .earlierIncarnation: mark(.inc2Waits)
         }
     }
 
@@ -150,13 +150,13 @@ extension Engine {
         let row = host.row
         guard peers[row].wasRead, reading.fingerprint != peers[row].fingerprint else { return }
         guard reading.verdict == .valid else { return mark(.dead1TornIsNews) }
-        let life = reading.slot.incarnation
-        markLife(life, of: host)
-        if life.number < peers[row].newest.number {
+        let peerIncarnation = reading.slot.incarnation
+        markIncarnation(peerIncarnation, of: host)
+        if peerIncarnation.number < peers[row].newest.number {
             mark(.inc1OldSlot)
-            handleOldLife(life, of: host)
+            handleOldIncarnation(peerIncarnation, of: host)
         }
-        let isSameRun = life.number == peers[row].slot.incarnation.number
+        let isSameRun = peerIncarnation.number == peers[row].slot.incarnation.number
         if isSameRun && reading.slot.sequence < peers[row].slot.sequence { mark(.dead1WentBack) }
         if reading.slot.phase.isTombstone { mark(.dead2Slot) }
     }
@@ -174,7 +174,7 @@ extension Engine {
     mutating func markPromises(isOld: Bool, now: MonotonicInstant) {
         guard lifecycle == .member || lifecycle == .disabled else { return }
         if proposer.isDecidedUnpublished { mark(.view2aSilent) }
-        if !round.isQuarantineOver { mark(.view3NoPromise) }
+        if !round.isLateWriteWaitOver { mark(.view3NoPromise) }
         if isOld, lifecycle == .member, settings.onStorageLoss == .fence { mark(.leaseMFencePolicy) }
     }
 }

@@ -38,7 +38,7 @@ extension Engine {
         coder.code(&restart)
         coder.code(&gate)
         coder.code(&isReturning)
-        coder.code(&isHeldOut)
+        coder.code(&isQuarantined)
         coder.code(&aloneSince, blank: .distantPast)
         coder.code(&file, blank: PersistedIncarnation(boot: .none, number: .none, mark: .taken))
         coder.code(&isFileOwn)
@@ -47,7 +47,7 @@ extension Engine {
         coder.code(&replaced, blank: SlotMark(Slot(emptyFor: own)))
         coder.code(&heardAs)
         coder.code(&isPlaceProved)
-        coder.code(&isFormerLifeCleared)
+        coder.code(&isFormerIncarnationCleared)
         coder.code(&formsByForceAfter, blank: .zero)
         coder.code(&requests)
         coder.code(&configuration)
@@ -58,7 +58,7 @@ extension Engine {
         coder.code(&watchdog)
         coder.code(&nextArmingAt)
         coder.code(&lastFence)
-        coder.code(&lastWords)
+        coder.code(&fenceReason)
     }
 
     private mutating func codeViews(in coder: inout StateCoder) {
@@ -102,9 +102,9 @@ extension RoundState: StateCodable {
         coder.code(&lastBallotsRead)
         coder.code(&sawFlag)
         coder.code(&unsettled)
-        coder.code(&isQuarantineOver)
-        coder.code(&hadGoodAfterQuarantine)
-        coder.code(&restartsQuarantine)
+        coder.code(&isLateWriteWaitOver)
+        coder.code(&hadGoodAfterLateWriteWait)
+        coder.code(&restartsLateWriteWait)
         coder.code(&acknowledgedVouches)
         coder.code(&mismatchSince, blank: .distantPast)
         coder.code(&history)
@@ -139,7 +139,7 @@ extension LastAnnounced: StateCodable {
         coder.code(&obstacle)
         coder.code(&obstacleHosts)
         coder.code(&mismatch)
-        coder.code(&otherLife)
+        coder.code(&otherIncarnation)
         coder.code(&elsewhere)
         coder.code(&otherWriter)
     }

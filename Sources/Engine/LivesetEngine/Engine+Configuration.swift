@@ -60,7 +60,7 @@ extension Engine {
         return .accepted
     }
 
-    /// The hosts whose life in the newest view is not certified dead.
+    /// The hosts whose incarnation in the newest view is not certified dead.
     var unproved: HostSet {
         var hosts = known.members.union(known.removed)
         for host in hosts where host != own && peers[host.row].isCertified(known.entries[host].number) {

@@ -29,7 +29,8 @@ extension Engine {
         var isAnyDoubtful = false
         for host in all where host != own {
             let record = peers[host.row]
-            // A member ignores a peer's new life. That life can join once it uses the same copy.
+            // A member ignores a peer's new incarnation. That incarnation can join once it uses the same
+            // copy.
             guard !isMember || record.newest.number == view.entries[host].number else { continue }
             if record.copy.isElsewhere {
                 isAnyElsewhere = true
@@ -71,8 +72,8 @@ extension Engine {
                 into: &orders
             )
         }
-        // A write of a former life may land late, but only for a limited time.
-        guard round.isQuarantineOver, now - startedAt > settings.largestD else { return }
+        // A write of a former incarnation may land late, but only for a limited time.
+        guard round.isLateWriteWaitOver, now - startedAt > settings.largestD else { return }
         let isFormer =
             found.incarnation.number < incarnation.number
             || found.incarnation.number == incarnation.number && found.incarnation.boot == incarnation.boot

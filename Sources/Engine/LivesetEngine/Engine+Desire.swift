@@ -19,7 +19,7 @@ extension Engine {
     mutating func evaluate(now: MonotonicInstant, into orders: inout Orders) {
         guard lifecycle == .member else { return }
         guard canDecide(now: now) else {
-            if !round.isQuarantineOver { mark(.view3Quarantine) }
+            if !round.isLateWriteWaitOver { mark(.view3LateWriteWait) }
             if lease.ground == .allLost && !isStorageLive(at: now) { mark(.fault5Waits) }
             return
         }
@@ -248,17 +248,18 @@ extension Engine {
         return joined
     }
 
-    /// Whether `host` is joining, meets the conditions of `isPresent`, and has no earlier life left.
+    /// Whether `host` is joining, meets the conditions of `isPresent`, and has no earlier incarnation left.
     func isJoining(_ host: HostIndex, now: MonotonicInstant) -> Bool {
         let record = peers[host.row]
-        return record.slot.phase == .joining && record.onlyLife >= record.slot.incarnation.number
+        return record.slot.phase == .joining && record.onlyIncarnation >= record.slot.incarnation.number
             && isPresent(host, now: now)
     }
 
-    /// Whether `host`'s slot shows its newest life, past its quarantine, with times that this pool allows.
+    /// Whether `host`'s slot shows its newest incarnation, past its late-write wait, with times that this
+    /// pool allows.
     func isPresent(_ host: HostIndex, now: MonotonicInstant) -> Bool {
         let record = peers[host.row]
-        return record.verdict == .valid && record.slot.quarantineOver
+        return record.verdict == .valid && record.slot.lateWriteWaitOver
             && record.slot.incarnation.number == record.newest.number && isStorageLive(host, at: now)
             && record.slot.certainlyDead <= settings.largestD
             && isConfigured(host, with: record.slot.configuration)

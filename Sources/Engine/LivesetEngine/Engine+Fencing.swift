@@ -29,7 +29,7 @@ extension Engine {
         lifecycle = .fencing
         fence = FenceProgress(reason: reason, startedAt: now, isShutdown: isShutdown)
         lastFence = reason
-        lastWords = composeLastWords(reason, figures, now: now)
+        fenceReason = composeFenceReason(reason, figures, now: now)
         orders.append(.selfFence(reason))
         orders.append(.announce(.selfFence(reason, figures)))
         wantsHeartbeat = true
@@ -236,7 +236,7 @@ extension Engine {
         adopted = .zero
         (members, removed) = (HostSet(), HostSet())
         // Another host may have taken this host's place, so check before taking a new number ([INC-2]).
-        watch = FormerLifeWatch()
+        watch = FormerIncarnationWatch()
         beginSurvey()
     }
 

@@ -45,7 +45,7 @@ extension Engine {
     mutating func considerForming(now: MonotonicInstant, into orders: inout Orders) {
         applyKnownView(now: now, into: &orders)
         guard lifecycle == .joining || isWaitingToComeBack else { return }
-        guard canDecide(now: now), !isHeldOut else { return }
+        guard canDecide(now: now), !isQuarantined else { return }
         // If a view already admits this number, only the watchdog is missing. No new view is needed.
         let isLetIn = lifecycle == .joining && known.includes(own, incarnation.number)
         guard !isLetIn, now >= nextArmingAt else { return }

@@ -57,10 +57,11 @@ extension Engine {
     /// Whether peers may rely on this host's gate, so that it must stay in place.
     var mayBeGated: Bool {
         switch lifecycle {
-        // Until a good round follows the quarantine, a ballot of the former run may still mark this host.
+        // Until a good round follows the late-write wait, a ballot of the former run may still mark this
+        // host.
         case .member:
             gate.proof == .holds || adopted.entries[own].isGated || isMarkInDoubt
-                || !round.hadGoodAfterQuarantine
+                || !round.hadGoodAfterLateWriteWait
         case .resuming, .fencing, .departing: watchdog != .closed || lifecycle == .resuming
         case .surveying, .numbering, .joining, .holding, .arming, .renouncing, .gone, .disabled, .unguarded:
             false
@@ -108,7 +109,7 @@ extension Engine {
     func mayIsolate(at now: MonotonicInstant) -> Bool {
         guard gate.proof == .holds, lifecycle == .member, adopted.state == .active, watchdog.isOpen,
             adopted.entries[own].isGated && !isMarkInDoubt || mutation.isolatedUnmarked,
-            round.hadGoodAfterQuarantine, !fence.isUnguarding, !givesWayToStorage(at: now)
+            round.hadGoodAfterLateWriteWait, !fence.isUnguarding, !givesWayToStorage(at: now)
         else { return false }
         if mayWithdraw, isLeaving || mutation.spareWithdraws { return false }
         return now - (gate.isolatedSince ?? now) < settings.isolationLimit
@@ -172,8 +173,8 @@ extension Engine {
 
     // MARK: The others
 
-    /// Whether the life that `entry` names has the shorter certainly-dead time D: it is marked as gated, and
-    /// has no slower times.
+    /// Whether the incarnation that `entry` names has the shorter certainly-dead time D: it is marked as
+    /// gated, and has no slower times.
     func hasGatedBound(_ host: HostIndex, _ entry: ViewEntry) -> Bool {
         let record = peers[host.row]
         return entry.isGated && record.verdict == .valid && record.newest.number == entry.number

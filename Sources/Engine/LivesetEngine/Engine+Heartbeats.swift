@@ -10,11 +10,11 @@ extension Engine {
     ) {
         let host = heartbeat.sender
         guard host != own, host.row < settings.hostCount else { return }
-        markLife(heartbeat.incarnation, of: host)
+        markIncarnation(heartbeat.incarnation, of: host)
         guard peers[host.row].meet(heartbeat.incarnation) else {
-            mark(.inc1OldLife)
+            mark(.inc1OldIncarnation)
             peers[host.row].recordOlder(heartbeat.incarnation, at: now, mutation)
-            return handleOldLife(heartbeat.incarnation, of: host)
+            return handleOldIncarnation(heartbeat.incarnation, of: host)
         }
         if heartbeat.incarnation.nonce == peers[host.row].newest.nonce
             && heartbeat.sequence <= peers[host.row].lastSequence
@@ -172,8 +172,8 @@ extension Engine {
 
     private mutating func echo(for host: HostIndex, giver: GrantRule.Giver, now: MonotonicInstant) -> Echo {
         let record = peers[host.row]
-        // Echo to a life with an outdated number too, so that it learns that it is being ignored.
-        let isOlderSpeaking = now - record.olderLifeAt < timing.networkTimeout
+        // Echo to an incarnation with an outdated number too, so that it learns that it is being ignored.
+        let isOlderSpeaking = now - record.olderIncarnationAt < timing.networkTimeout
         guard record.lastSequence > 0 || isOlderSpeaking else { return .none }
         var echo = Echo(
             kind: .plain,
@@ -207,8 +207,8 @@ extension Engine {
             isMember: lifecycle == .member || lifecycle == .disabled || lifecycle == .unguarded,
             isStorageLive: isStorageLive(at: now),
             hasNewestView: known.epoch == adopted.epoch && !isBound,
-            isQuarantineOver: round.isQuarantineOver,
-            hadGoodAfterQuarantine: round.hadGoodAfterQuarantine || mutation.allLostInFreshRun
+            isLateWriteWaitOver: round.isLateWriteWaitOver,
+            hadGoodAfterLateWriteWait: round.hadGoodAfterLateWriteWait || mutation.allLostInFreshRun
         )
     }
 

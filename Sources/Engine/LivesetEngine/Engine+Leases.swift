@@ -61,7 +61,7 @@ extension Engine {
         // be decided, by its own ballot with an unconfirmed publication or by a former run's ballot
         // ([VIEW-2a], [LEASE-A]).
         let isLoose = mutation.allLostTakenUnpublished || mutation.allLostUnpublished
-        guard round.hadGoodAfterQuarantine || mutation.allLostInFreshRun,
+        guard round.hadGoodAfterLateWriteWait || mutation.allLostInFreshRun,
             !isUnpublishedAdmission || isLoose, known.epoch == adopted.epoch
         else {
             let isOffered = oldestAllLost != .distantPast && oldestAllLost != .distantFuture

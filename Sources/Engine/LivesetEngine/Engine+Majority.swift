@@ -2,7 +2,7 @@ import PoolModel
 
 // The longer wait for a host that may live on as part of a majority ([DEAD-1] (d)).
 extension Engine {
-    /// Updates the majority's end M for the life of `host` that the newest view names, and returns it.
+    /// Updates the majority's end M for the incarnation of `host` that the newest view names, and returns it.
     ///
     /// M is `distantPast` if the terms of the evidence time E already cover enough hosts. Otherwise it is
     /// when this host first knew that enough hosts promise nothing more, or `distantFuture` before that.
@@ -53,7 +53,8 @@ extension Engine {
         return !majority.mayHaveMajority(host, slot: shown, newest: known, stopped: stopped, mutation)
     }
 
-    /// Whether `other` will never again promise a lease to the life of `host` that the newest view names.
+    /// Whether `other` will never again promise a lease to the incarnation of `host` that the newest view
+    /// names.
     ///
     /// Not every certificate shows that: a host whose access to the storage was revoked goes on echoing.
     private func hasStoppedPromising(_ other: HostIndex, to host: HostIndex) -> Bool {

@@ -92,7 +92,7 @@ extension Engine {
         }
     }
 
-    /// Whether XAPI had its chance to see that the former life of `host` is dead ([XAPI-5]).
+    /// Whether XAPI had its chance to see that the former incarnation of `host` is dead ([XAPI-5]).
     func isDeathShown(_ host: HostIndex, now: MonotonicInstant) -> Bool {
         !settings.hasMasterLock || adopted.entries[host].standing == .absent && now >= joinsWaitUntil
     }

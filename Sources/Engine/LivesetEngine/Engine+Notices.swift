@@ -5,7 +5,7 @@ extension Engine {
     /// Whether this host's slot and heartbeats give notice ([FAULT-10]).
     var isGoing: Bool { lifecycle == .fencing && fence.reason != .removedFromView && !fence.isSpent }
 
-    /// Records the notice of a peer's newest run, if this host's view has that life as a member.
+    /// Records the notice of a peer's newest run, if this host's view has that incarnation as a member.
     mutating func recordNotice(of host: HostIndex) {
         let number = peers[host.row].newest.number
         guard lifecycle == .member, adopted.state == .active, adopted.includes(host, number) else { return }

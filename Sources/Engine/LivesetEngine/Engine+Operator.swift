@@ -30,12 +30,13 @@ extension Engine {
         case .confirmRemovedOff(let host, let removedIn):
             guard lifecycle == .member else { return .wrongPhase }
             let entry = adopted.entries[host]
-            let isThatLife = entry.standing == .removed && entry.removedIn == removedIn
-            return isThatLife || mutation.proofOfWrongLife ? confirm(host, .confirmedOff) : .wrongHost
+            let isThatIncarnation = entry.standing == .removed && entry.removedIn == removedIn
+            return isThatIncarnation || mutation.proofOfWrongIncarnation
+                ? confirm(host, .confirmedOff) : .wrongHost
         case .confirmDead(let host) where host == own:
-            // [INC-2]: the operator confirms that no other life runs under this host's name.
+            // [INC-2]: the operator confirms that no other incarnation runs under this host's name.
             guard lifecycle == .surveying || lifecycle == .joining else { return .wrongPhase }
-            (isFormerLifeCleared, isPlaceProved) = (true, true)
+            (isFormerIncarnationCleared, isPlaceProved) = (true, true)
             return .accepted
         case .confirmDead(let host): return confirm(host, .operatorConfirmed)
         case .leave:
@@ -58,14 +59,13 @@ extension Engine {
                 return lifecycle == .member ? .accepted : .wrongPhase
             }
             requests.asksEnable = true
-            return .accepted
         case .emergencyDisable: return emergencyDisable(now: now, into: &orders)
         case .allAbandoned:
             guard mayDisarmUnguarded(at: now) else { return .wrongPhase }
             disarm(.unguarded, into: &orders)
-        case .clearHoldOut:
-            if isHeldOut { mark(.fault8Cleared) }
-            isHeldOut = false
+        case .clearQuarantine:
+            if isQuarantined { mark(.fault8Cleared) }
+            isQuarantined = false
             return .accepted
         case .forceForm:
             guard lifecycle == .joining else { return .wrongPhase }

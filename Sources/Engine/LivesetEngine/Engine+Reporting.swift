@@ -32,7 +32,7 @@ extension Engine {
             case .storage, .none: break
             }
         }
-        reportOtherLife(now: now, into: &orders)
+        reportOtherIncarnation(now: now, into: &orders)
         reportObstacle(now: now, into: &orders)
     }
 
@@ -56,10 +56,12 @@ extension Engine {
         reported.elsewhere = elsewhere
     }
 
-    private mutating func reportOtherLife(now: MonotonicInstant, into orders: inout Orders) {
-        guard let other = livingTwin(at: now), other.incarnation.nonce != reported.otherLife else { return }
-        reported.otherLife = other.incarnation.nonce
-        orders.append(.announce(.otherLife(other)))
+    private mutating func reportOtherIncarnation(now: MonotonicInstant, into orders: inout Orders) {
+        guard let other = livingTwin(at: now), other.incarnation.nonce != reported.otherIncarnation else {
+            return
+        }
+        reported.otherIncarnation = other.incarnation.nonce
+        orders.append(.announce(.otherIncarnation(other)))
     }
 
     private mutating func reportObstacle(now: MonotonicInstant, into orders: inout Orders) {
@@ -87,7 +89,7 @@ extension Engine {
             return leftBehindObstacle(now: now)
         case .surveying where round.hasSurveyed:
             if watch.waitsForGuests { return (.guestsFromBefore, HostSet()) }
-            return (livingTwin(at: now) == nil ? .earlierLife : .otherLife, HostSet())
+            return (livingTwin(at: now) == nil ? .earlierIncarnation : .otherIncarnation, HostSet())
         case .resuming where !speaks(known):
             return (.olderVersion, HostSet())
         case .surveying, .numbering, .resuming:
@@ -100,8 +102,8 @@ extension Engine {
                 if now - watch.endedAt < timing.ioDeadline { return nil }
                 return (.noStatefile, round.isDivided ? elsewhere(at: now) : HostSet())
             }
-            if isHeldOut { return (.heldOut, HostSet()) }
-            if !round.isQuarantineOver { return (.quarantine, HostSet()) }
+            if isQuarantined { return (.quarantined, HostSet()) }
+            if !round.isLateWriteWaitOver { return (.lateWriteWait, HostSet()) }
             if now < nextArmingAt { return (.watchdog, HostSet()) }
             if !speaks(known) && !liveMembers(now: now).isEmpty { return (.olderVersion, HostSet()) }
             if let unheard = unheardMembers(now: now) { return (.notHeard, unheard) }
@@ -182,7 +184,7 @@ extension Engine {
             spared: spared,
             joinObstacle: obstacle?.obstacle,
             joinObstacleHosts: obstacle?.hosts ?? HostSet(),
-            otherLife: livingTwin(at: now),
+            otherIncarnation: livingTwin(at: now),
             peers: peerStatus,
             timing: timing,
             reached: reached,
@@ -202,14 +204,14 @@ extension Engine {
         row.mayWithdraw = mayWithdraw
         row.isGateInForce = gate.proof == .holds
         row.cannotPromise =
-            lifecycle == .member && !round.hadGoodAfterQuarantine && now - startedAt > timing.grace
+            lifecycle == .member && !round.hadGoodAfterLateWriteWait && now - startedAt > timing.grace
         for host in others where peers[host.row].isHeard(at: now, timing) { row.hears.insert(host) }
         for host in others where round.acknowledgedVouches[host] != .none { row.vouches.insert(host) }
         row.slotVerdict = .valid
         row.recentRemovals = start.recentRemovals
         row.selfFences = start.selfFences
         row.lastFence = lastFence
-        row.lastWords = lastWords
+        row.fenceReason = fenceReason
         row.origin = settings.origin
         (row.featureLevel, row.release) = (settings.featureLevel, settings.release)
         (row.configuration, row.hasSettled) = (configuration, lifecycle == .member && hasSettled(own))
@@ -249,7 +251,7 @@ extension Engine {
         row.isGateInForce = record.slot.isGateInForce
         row.mayBeOff = !row.isHeard && !hasWrittenUnheard(host)
         row.cannotPromise =
-            record.slot.phase == .member && !record.slot.quarantineOver
+            record.slot.phase == .member && !record.slot.lateWriteWaitOver
             && record.freshAt - record.runSeenAt > timing.grace
         row.slotVerdict = record.verdict
         row.certificate = record.certificate
@@ -257,7 +259,7 @@ extension Engine {
         row.recentRemovals = record.slot.recentRemovals
         row.selfFences = record.slot.selfFences
         row.lastFence = record.slot.lastFence
-        row.lastWords = record.slot.lastWords
+        row.fenceReason = record.slot.fenceReason
         row.origin = record.slot.origin
         (row.featureLevel, row.release) = (record.featureLevel, record.slot.release)
         (row.configuration, row.hasSettled) = (record.slot.configuration, hasSettled(host))

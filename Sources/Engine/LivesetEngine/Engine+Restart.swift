@@ -28,7 +28,7 @@ extension Engine {
         known.restarting == host || adopted.restarting == host ? restartTerm : .zero
     }
 
-    /// The certainly-dead time D of the life that `entry` names, as far as this host has seen it
+    /// The certainly-dead time D of the incarnation that `entry` names, as far as this host has seen it
     /// ([RESTART-2], [GATE-4]).
     func certainlyDead(_ host: HostIndex, _ entry: ViewEntry) -> TimeSpan {
         let usual = CertificateRule.bound(peers[host.row], number: entry.number, largestD: settings.largestD)
@@ -38,7 +38,7 @@ extension Engine {
         return min(usual, gated) + restartTerm(of: host)
     }
 
-    /// The largest certainly-dead time D that any life of `host` can have.
+    /// The largest certainly-dead time D that any incarnation of `host` can have.
     func largestD(of host: HostIndex) -> TimeSpan { settings.largestD + restartTerm(of: host) }
 
     /// Whether `host` writes no slot, and its restart may still be under way.
@@ -109,7 +109,7 @@ extension Engine {
         return true
     }
 
-    /// Clears the restart mark once the life that it is for has ended.
+    /// Clears the restart mark once the incarnation that it is for has ended.
     func dropMarkOfTheDead(in view: inout View) {
         guard let host = view.restarting else { return }
         let entry = view.entries[host]

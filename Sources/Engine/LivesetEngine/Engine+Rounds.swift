@@ -39,7 +39,7 @@ extension Engine {
         if round.hasSurveyed && incarnation.number != .none { request.slot = composeSlot(now: now) }
         request.yields = lifecycle == .joining || lifecycle == .holding || lifecycle == .arming
         request.replaced = replaced
-        (request.restartsQuarantine, round.restartsQuarantine) = (round.restartsQuarantine, false)
+        (request.restartsLateWriteWait, round.restartsLateWriteWait) = (round.restartsLateWriteWait, false)
         request.ballot = prepareBallot()
         request.readsBallots = shouldReadBallots(now: now)
         round.shortIn = .zero
@@ -93,13 +93,13 @@ extension Engine {
         slot.ballotInstance = proposer.instance
         slot.netOK = health.isPublishedOK
         slot.hold = partition.isHolding
-        slot.quarantineOver = round.isQuarantineOver
+        slot.lateWriteWaitOver = round.isLateWriteWaitOver
         slot.hasGuests = hasGuests
         slot.isGoing = isGoing
         if hasNoLinks { slot.hears[own] = incarnation.number }
         if mayWithdraw { slot.vouches[own] = incarnation.number }
         slot.isGateInForce = gate.proof == .holds && watchdog.isOpen
-        slot.isOnlyLife = watch.isAlone && (isPlaceProved || mutation.unguardedReplaced)
+        slot.isOnlyIncarnation = watch.isAlone && (isPlaceProved || mutation.unguardedReplaced)
         slot.origin = settings.origin
         slot.weight = settings.weight
         slot.recentRemovals = start.recentRemovals
@@ -107,7 +107,7 @@ extension Engine {
         slot.featureLevel = settings.featureLevel
         (slot.release, slot.configuration) = (settings.release, configuration)
         slot.lastFence = lastFence
-        slot.lastWords = lastWords
+        slot.fenceReason = fenceReason
         slot.requests = requests
         for host in others {
             let record = peers[host.row]
@@ -148,11 +148,11 @@ extension Engine {
         round.lastEndedAt = now
         (round.lastWrite, round.lastRead) = (result.slotWrite, result.slotsRead)
         round.unsettled = result.unsettledSubBlocks
-        if mutation.quarantineSkipped && !result.formerLivesSettled { round.unsettled = 0 }
-        let isSettled = result.formerLivesSettled || mutation.quarantineSkipped
-        let endsQuarantine = isSettled && !round.isQuarantineOver
-        if endsQuarantine {
-            round.isQuarantineOver = true
+        if mutation.lateWriteWaitSkipped && !result.formerIncarnationsSettled { round.unsettled = 0 }
+        let isSettled = result.formerIncarnationsSettled || mutation.lateWriteWaitSkipped
+        let endsLateWriteWait = isSettled && !round.isLateWriteWaitOver
+        if endsLateWriteWait {
+            round.isLateWriteWaitOver = true
             round.isWanted = true
         }
         if result.slotWrite == .succeeded { round.history.succeed() }
@@ -169,7 +169,7 @@ extension Engine {
         if result.slotsRead { readSlots(result, now: now, into: &orders) }
         if result.ballotsRead { readBallots(result, now: now, into: &orders) }
         // Read the ballots again: a former run's last write may have landed after this read (decision 0031).
-        if endsQuarantine { book.doubt() }
+        if endsLateWriteWait { book.doubt() }
         if result.slotsRead && result.ballotsRead && (!round.hasSurveyed || lifecycle == .surveying) {
             survey(result, now: now, into: &orders)
         }
@@ -205,7 +205,7 @@ extension Engine {
             markRow(result.slots[host.row], of: host)
             forgetClone(of: host, whoseRowShows: result.slots[host.row], now: now)
             let isNewer = peers[host.row].observe(result.slots[host.row], at: now, timing, mutation)
-            judgeEarlierLives(of: host, now: now)
+            judgeEarlierIncarnations(of: host, now: now)
             let slot = peers[host.row].slot
             if isNewer {
                 if peers[host.row].tombstone != hadTombstone { round.isWanted = true }
@@ -249,16 +249,20 @@ extension Engine {
     /// The highest number of `host` that counts; it falls only when a clone is forgotten ([INC-1]).
     public func newestNumber(of host: HostIndex) -> IncarnationNumber { peers[host.row].newest.number }
 
-    /// Checks whether the newest life of `host` proves that its earlier ones are over ([DEAD-3]).
-    private mutating func judgeEarlierLives(of host: HostIndex, now: MonotonicInstant) {
-        guard peers[host.row].onlyLife < peers[host.row].newest.number else { return }
+    /// Checks whether the newest incarnation of `host` proves that its earlier ones are over ([DEAD-3]).
+    private mutating func judgeEarlierIncarnations(of host: HostIndex, now: MonotonicInstant) {
+        guard peers[host.row].onlyIncarnation < peers[host.row].newest.number else { return }
         let entry = known.entries[host]
-        var silentSince = peers[host.row].olderLifeAt
+        var silentSince = peers[host.row].olderIncarnationAt
         let isOpen = entry.standing != .absent && !peers[host.row].isCertified(entry.number)
         if isOpen, entry.number < peers[host.row].newest.number {
             silentSince = waitStart(evidence: silentSince, majorityEndedAt: majorityEnd(of: host, now: now))
         }
-        peers[host.row].judgeEarlierLives(at: now, timing, unprovedEnd: silentSince + largestD(of: host))
+        peers[host.row].judgeEarlierIncarnations(
+            at: now,
+            timing,
+            unprovedEnd: silentSince + largestD(of: host)
+        )
     }
 
     /// Withdraws each vouch that the new slot omits, even if the rest of the round fails ([LEASE-M]).
@@ -309,7 +313,7 @@ extension Engine {
         round.lastGoodReadIssued = result.readIssuedAt
         round.acknowledgedVouches = slot.vouches
         round.acknowledgedVouches[own] = .none
-        if round.isQuarantineOver && slot.quarantineOver { round.hadGoodAfterQuarantine = true }
+        if round.isLateWriteWaitOver && slot.lateWriteWaitOver { round.hadGoodAfterLateWriteWait = true }
         mastership.applyRound(showing: slot.epoch, at: now, timing: timing, mutation)
     }
 

@@ -17,7 +17,7 @@ extension Engine {
     /// Takes a new number; used only once it is in the incarnation file.
     mutating func adoptNumber(_ number: IncarnationNumber, into orders: inout Orders) {
         mark(.inc1Taken)
-        watch = FormerLifeWatch()
+        watch = FormerIncarnationWatch()
         lifecycle = .numbering
         incarnation.number = number
         persist(.taken, into: &orders)

@@ -56,7 +56,7 @@ extension Engine {
         }
         var isAnyAlive = false
         for host in others where concerned.contains(host) || peers[host.row].isHeard(at: now, timing) {
-            // A life that the operator has confirmed dead certifies nobody.
+            // An incarnation that the operator has confirmed dead certifies nobody.
             let record = peers[host.row]
             if record.confirmed != .none, record.confirmed >= record.newest.number { continue }
             guard record.hasConfirmedUnguarded else { return mark(.leave2UnguardedWaits) }
@@ -141,7 +141,7 @@ extension Engine {
 
     // MARK: Views
 
-    /// Takes the unguarded marks of the newest view, and forgets the lives that it records as dead.
+    /// Takes the unguarded marks of the newest view, and forgets the incarnations that it records as dead.
     mutating func learnUnguarded(now: MonotonicInstant) {
         for host in others {
             let (entry, number) = (known.entries[host], peers[host.row].unguarded)

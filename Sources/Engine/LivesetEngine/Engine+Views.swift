@@ -6,7 +6,7 @@ extension Engine {
     var phase: HostPhase {
         switch lifecycle {
         case .surveying, .numbering: .empty
-        case .joining: isHeldOut ? .heldOut : .joining
+        case .joining: isQuarantined ? .quarantined : .joining
         case .holding, .arming, .renouncing: .joining
         case .resuming: fence.isUnguarding ? .unguarded : .member
         case .member:
@@ -32,7 +32,7 @@ extension Engine {
         guard view.epoch > known.epoch else { return }
         majority.remember(view.epoch, members: view.members)
         forgetMajorityEnds(for: view)
-        recordOlderLives(admittedIn: view, now: now)
+        recordOlderIncarnations(admittedIn: view, now: now)
         (known, knownAt) = (view, now)
         learnUnguarded(now: now)
         wantsHeartbeat = true
@@ -40,18 +40,20 @@ extension Engine {
         applyKnownView(now: now, into: &orders)
     }
 
-    /// Notes each life that `view` newly names although a higher number of its host was seen ([DEAD-3]).
+    /// Notes each incarnation that `view` newly names although a higher number of its host was seen
+    /// ([DEAD-3]).
     ///
-    /// Such a life may have begun after the life with the higher number.
-    private mutating func recordOlderLives(admittedIn view: View, now: MonotonicInstant) {
+    /// Such an incarnation may have begun after the incarnation with the higher number.
+    private mutating func recordOlderIncarnations(admittedIn view: View, now: MonotonicInstant) {
         for host in others where known.epoch != .zero && view.entries[host].standing != .absent {
-            var life = Incarnation.none
-            life.number = view.entries[host].number
-            guard life.number != known.entries[host].number, life.number < peers[host.row].newest.number
+            var peerIncarnation = Incarnation.none
+            peerIncarnation.number = view.entries[host].number
+            guard peerIncarnation.number != known.entries[host].number,
+                peerIncarnation.number < peers[host.row].newest.number
             else {
                 continue
             }
-            peers[host.row].recordOlder(life, at: now, mutation)
+            peers[host.row].recordOlder(peerIncarnation, at: now, mutation)
         }
     }
 
@@ -100,7 +102,7 @@ extension Engine {
                 mark(.join1NewNumber)
                 adoptNumber(entry.number.next, into: &orders)
             } else if entry.number > incarnation.number && incarnation.number != .none {
-                // Another life was admitted under this host's name.
+                // Another incarnation was admitted under this host's name.
                 stepBack(now: now, after: nil, into: &orders)
             }
         case .arming:
@@ -256,9 +258,9 @@ extension Engine {
         )
     }
 
-    /// Ignores a life with a lower number ([INC-1]), except in the mutant of [DEAD-3].
-    mutating func handleOldLife(_ life: Incarnation, of host: HostIndex) {
-        guard mutation.newBootByBootID, life.boot != peers[host.row].newest.boot else { return }
+    /// Ignores an incarnation with a lower number ([INC-1]), except in the mutant of [DEAD-3].
+    mutating func handleOldIncarnation(_ peerIncarnation: Incarnation, of host: HostIndex) {
+        guard mutation.newBootByBootID, peerIncarnation.boot != peers[host.row].newest.boot else { return }
         (peers[host.row].confirmed, peers[host.row].confirmedBy) = (peers[host.row].newest.number, .newBoot)
     }
 
@@ -357,7 +359,7 @@ extension Engine {
     }
 
     func canDecide(now: MonotonicInstant) -> Bool {
-        isStorageLive(at: now) && round.isQuarantineOver && known.epoch == shownEpoch && !round.isDivided
+        isStorageLive(at: now) && round.isLateWriteWaitOver && known.epoch == shownEpoch && !round.isDivided
             && !isRestoring(at: now)
     }
 }

@@ -18,7 +18,7 @@ public struct Engine: ~Copyable {
 
     // This host
     var timing: Timing
-    var lifecycle = Life.surveying
+    var lifecycle = HostLifecycle.surveying
     var incarnation: Incarnation
     var isLeaving = false
     var hasGuests = false
@@ -31,24 +31,24 @@ public struct Engine: ~Copyable {
     /// The pool is being enabled while this host runs VMs, and its watchdog has not opened yet (decision
     /// 0039).
     var isReturning = false
-    var isHeldOut: Bool
-    /// For a held-out host, the time since which no member of the pool has been alive ([FAULT-8]).
+    var isQuarantined: Bool
+    /// For a quarantined host, the time since which no member of the pool has been alive ([FAULT-8]).
     var aloneSince: MonotonicInstant?
     /// The current content of the incarnation file, if it belongs to this host.
     var file: PersistedIncarnation?
     /// The incarnation file was written on this machine.
     var isFileOwn: Bool
     var fileWrites = OwnFileWrites()
-    /// What this run saw of other lives under its host's name ([INC-2]).
-    var watch = FormerLifeWatch()
-    /// The slot of an earlier life that this one replaces.
+    /// What this run saw of other incarnations under its host's name ([INC-2]).
+    var watch = FormerIncarnationWatch()
+    /// The slot of an earlier incarnation that this one replaces.
     var replaced: SlotMark?
     /// The highest number under which peers have heard this host.
     var heardAs = IncarnationNumber.none
     /// This host is known to be the one that the newest view names, and not a clone of it.
     var isPlaceProved = true
-    /// The operator has confirmed that no other life is running.
-    var isFormerLifeCleared = false
+    /// The operator has confirmed that no other incarnation is running.
+    var isFormerIncarnationCleared = false
     /// The epoch of a view whose members the operator declared dead; the next view may be formed ([JOIN-4]).
     var formsByForceAfter: Epoch?
     var requests = PoolRequests()
@@ -64,7 +64,7 @@ public struct Engine: ~Copyable {
     var watchdog = WatchdogState.closed
     var nextArmingAt = MonotonicInstant.distantPast
     var lastFence: SelfFenceReason?
-    var lastWords = LastWords()
+    var fenceReason = FenceReasonText()
 
     // Others
     var peers: [PeerRecord]
@@ -114,7 +114,7 @@ public struct Engine: ~Copyable {
         timing = settings.timing
         configuration = settings.configuration
         incarnation = Incarnation(number: .none, boot: start.boot, nonce: start.nonce)
-        isHeldOut = start.holdOut != nil
+        isQuarantined = start.quarantine != nil
         health = NetworkHealth(now: now)
         peers = (0..<settings.hostCount).map { PeerRecord(host: HostIndex($0)) }
         departures = DepartureBook(hostCount: settings.hostCount)
@@ -164,7 +164,7 @@ public struct Engine: ~Copyable {
         switch lifecycle {
         case .member: evaluate(now: now, into: &orders)
         case .joining, .disabled:
-            reconsiderHoldOut(now: now, into: &orders)
+            reconsiderQuarantine(now: now, into: &orders)
             considerForming(now: now, into: &orders)
         case .resuming: applyKnownView(now: now, into: &orders)
         case .surveying, .numbering, .holding, .arming, .renouncing, .departing, .gone, .unguarded, .fencing:
@@ -276,11 +276,11 @@ struct RoundState: BitwiseCopyable {
     /// A slot shows a ballot, or an epoch that is not known yet.
     var sawFlag = false
     var unsettled: UInt8 = 0
-    var isQuarantineOver = false
-    /// A good round was completed after the quarantine: this run may say all-lost ([LEASE-A]).
-    var hadGoodAfterQuarantine = false
-    /// The next round tells the transport to begin the quarantine again.
-    var restartsQuarantine = false
+    var isLateWriteWaitOver = false
+    /// A good round was completed after the late-write wait: this run may say all-lost ([LEASE-A]).
+    var hadGoodAfterLateWriteWait = false
+    /// The next round tells the transport to begin the late-write wait again.
+    var restartsLateWriteWait = false
     /// The vouches in this host's newest slot that is known to be on the medium.
     var acknowledgedVouches = PerHost<IncarnationNumber>(repeating: .none)
     /// When this host's slot first read back differently from what was written.
@@ -291,7 +291,7 @@ struct RoundState: BitwiseCopyable {
     var isDivided = false
     /// When a statefile rollback was last detected ([COPY-2]).
     var wentBackAt = MonotonicInstant.distantPast
-    /// When the newest round ended, good or not; for the last words.
+    /// When the newest round ended, good or not; for the fence reason.
     var lastEndedAt = MonotonicInstant.distantPast
     /// How the round's slot write ended.
     var lastWrite = WriteOutcome.notAsked
@@ -322,8 +322,8 @@ struct LastAnnounced: BitwiseCopyable {
     var obstacle: JoinObstacle?
     var obstacleHosts = HostSet()
     var mismatch = false
-    /// The run of the other life that was last reported.
-    var otherLife = RunNonce.none
+    /// The run of the other incarnation that was last reported.
+    var otherIncarnation = RunNonce.none
     var elsewhere = HostSet()
     /// The run that was last reported as another writer of this host's slot.
     var otherWriter = RunNonce(0)

@@ -80,14 +80,14 @@ public struct EngineSettings: BitwiseCopyable, Sendable {
 }
 
 /// Why a host stays out by itself ([FAULT-7], [FAULT-8]).
-public enum HoldOutReason: UInt8, BitwiseCopyable, Sendable {
+public enum QuarantineReason: UInt8, BitwiseCopyable, Sendable {
     /// Removed too often within an hour.
     case flapping = 1
     /// Fenced itself too often in a row.
     case bootLoop = 2
 }
 
-/// A daemon run's identity and the state that the host's earlier lives left behind.
+/// A daemon run's identity and the state that the host's earlier incarnations left behind.
 public struct EngineStart: BitwiseCopyable, Sendable {
     /// The kernel's boot id.
     public var boot: BootID
@@ -101,12 +101,13 @@ public struct EngineStart: BitwiseCopyable, Sendable {
     public var isPersistedHere = true
     /// The file says that this boot held a number under another host name or in another pool ([INC-2]).
     public var wasHeldElsewhere = false
-    /// The former life ended without leaving: it fenced itself, was reset or lost power.
+    /// The former incarnation ended without leaving: it fenced itself, was reset or lost power.
     public var endedUncleanly = false
     /// Why this host must stay out; nil if it may join.
-    public var holdOut: HoldOutReason?
-    /// The hold-out that applies instead if the former life ended in a whole-pool outage ([FAULT-8]).
-    public var earlierHoldOut: HoldOutReason?
+    public var quarantine: QuarantineReason?
+    /// The quarantine that applies instead if the former incarnation ended in a whole-pool outage
+    /// ([FAULT-8]).
+    public var earlierQuarantine: QuarantineReason?
     /// Removals within the last hour, for the slot.
     public var recentRemovals: UInt8 = 0
     /// Self-fences in a row, for the slot.
@@ -116,7 +117,7 @@ public struct EngineStart: BitwiseCopyable, Sendable {
     public var inheritedWatchdog: TimeSpan?
     /// Seconds since 1970 when this host booted, as its clock said at the daemon's start; 0 for unknown.
     ///
-    /// This is used only for the time in the last words and affects no decision.
+    /// This is used only for the time in the fence reason and affects no decision.
     public var bootedAtWallSeconds: Int64 = 0
 
     /// The start of a run with nothing inherited.
@@ -141,13 +142,13 @@ public enum OperatorRequest: BitwiseCopyable, Sendable, Equatable {
     case fence(HostIndex)
     /// [DEAD-4]: a fence agent or the target confirmed that the host is off.
     case confirmOff(HostIndex)
-    /// [DEAD-4]: fence agents confirmed that the life which the view `removedIn` removed is off.
+    /// [DEAD-4]: fence agents confirmed that the incarnation which the view `removedIn` removed is off.
     ///
-    /// The request is refused for any other life, so it may arrive arbitrarily late.
+    /// The request is refused for any other incarnation, so it may arrive arbitrarily late.
     case confirmRemovedOff(HostIndex, removedIn: Epoch)
     /// [DEAD-5]: the operator confirms that the host is dead.
     ///
-    /// For this host itself, it confirms that no earlier life and no other host with its name is alive
+    /// For this host itself, it confirms that no earlier incarnation and no other host with its name is alive
     /// ([INC-2]).
     case confirmDead(HostIndex)
     /// [LEAVE-1]: leave cleanly; refused while guests run.
@@ -162,8 +163,8 @@ public enum OperatorRequest: BitwiseCopyable, Sendable, Equatable {
     case enable
     /// [LEAVE-2]: disarm this host alone, without the statefile.
     case emergencyDisable
-    /// [FAULT-7], [FAULT-8]: let this host join in spite of its hold-out.
-    case clearHoldOut
+    /// [FAULT-7], [FAULT-8]: let this host join in spite of its quarantine.
+    case clearQuarantine
     /// [JOIN-4]: form the pool although members are not certified; the operator confirms that they are dead.
     case forceForm
     /// Self-fence and record the reason, because the daemon keeps crashing.

@@ -34,7 +34,7 @@ public struct PeerStatus: BitwiseCopyable, Sendable {
     public var netOK = false
     /// Whether the peer reports running guests.
     public var hasGuests = false
-    /// Whether the peer's newest life ever said *unguarded*, in its slot or in a heartbeat.
+    /// Whether the peer's newest incarnation ever said *unguarded*, in its slot or in a heartbeat.
     public var wasUnguarded = false
     /// The peer's newest run said that it fences itself ([FAULT-10]).
     public var gaveNotice = false
@@ -60,13 +60,13 @@ public struct PeerStatus: BitwiseCopyable, Sendable {
     public var recentRemovals: UInt8 = 0
     /// Self-fences in a row, as its slot says.
     public var selfFences: UInt8 = 0
-    /// Why the peer's last life fenced itself.
+    /// Why the peer's last incarnation fenced itself.
     public var lastFence: SelfFenceReason?
-    /// The peer's run is older than the grace period G and still in quarantine, so it neither gives nor takes
-    /// promises ([VIEW-3]).
+    /// The peer's run is older than the grace period G and still in its late-write wait, so it neither gives
+    /// nor takes promises ([VIEW-3]).
     public var cannotPromise = false
-    /// The peer's last words.
-    public var lastWords = LastWords()
+    /// The peer's fence reason.
+    public var fenceReason = FenceReasonText()
     /// The machine that wrote its slot.
     public var origin = SlotOrigin.unknown
     /// The newest feature level that the peer supports; nil if it never wrote its slot.
@@ -98,7 +98,7 @@ public struct EngineStatus: BitwiseCopyable, Sendable {
     public var newestEpoch: Epoch
     /// The state of the pool in the newest view.
     public var newestState: PoolState
-    /// The hosts whose life in the newest view is not certified dead.
+    /// The hosts whose incarnation in the newest view is not certified dead.
     public var unproved: HostSet
     /// Members plus removed hosts not certified dead: who may be alive ([SAFE-1]).
     public var liveset: HostSet
@@ -144,8 +144,8 @@ public struct EngineStatus: BitwiseCopyable, Sendable {
     public var joinObstacle: JoinObstacle?
     /// The hosts that the obstacle concerns.
     public var joinObstacleHosts: HostSet
-    /// Another life under this host's name that keeps it from joining ([INC-2]).
-    public var otherLife: OtherLife?
+    /// Another incarnation under this host's name that keeps it from joining ([INC-2]).
+    public var otherIncarnation: OtherIncarnation?
     /// The status of each host.
     public var peers: PerHost<PeerStatus>
     /// The times in force.

@@ -13,17 +13,17 @@ struct GrantRule {
         /// The host knows no newer view than the adopted one, and is not bound by an unpublished view that it
         /// has decided.
         var hasNewestView: Bool
-        /// Writes of the giver's former lives can no longer land ([VIEW-3]).
-        var isQuarantineOver: Bool
-        /// This run itself completed a good round after the quarantine.
-        var hadGoodAfterQuarantine: Bool
+        /// Writes of the giver's former incarnations can no longer land ([VIEW-3]).
+        var isLateWriteWaitOver: Bool
+        /// This run itself completed a good round after the late-write wait.
+        var hadGoodAfterLateWriteWait: Bool
 
         /// Whether the host may grant at all.
-        var mayGrant: Bool { isMember && isStorageLive && hasNewestView && isQuarantineOver }
+        var mayGrant: Bool { isMember && isStorageLive && hasNewestView && isLateWriteWaitOver }
 
         /// Whether the host may say all-lost.
         var maySayAllLost: Bool {
-            isMember && !isStorageLive && hasNewestView && hadGoodAfterQuarantine
+            isMember && !isStorageLive && hasNewestView && hadGoodAfterLateWriteWait
         }
     }
 

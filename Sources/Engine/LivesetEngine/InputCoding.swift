@@ -44,8 +44,8 @@ extension EngineStart: StateCodable {
         coder.code(&isPersistedHere)
         coder.code(&wasHeldElsewhere)
         coder.code(&endedUncleanly)
-        coder.code(&holdOut)
-        coder.code(&earlierHoldOut)
+        coder.code(&quarantine)
+        coder.code(&earlierQuarantine)
         coder.code(&recentRemovals)
         coder.code(&selfFences)
         coder.code(&inheritedWatchdog, blank: .zero)
@@ -90,7 +90,7 @@ extension OperatorRequest: StateCodable {
         case 6: self = .disable
         case 7: self = .enable
         case 8: self = .emergencyDisable
-        case 9: self = .clearHoldOut
+        case 9: self = .clearQuarantine
         case 10: self = .forceForm
         case 11: self = .giveUp
         case 12: self = .claimMaster
@@ -123,7 +123,7 @@ extension OperatorRequest: StateCodable {
         case .disable: (6, HostIndex(0))
         case .enable: (7, HostIndex(0))
         case .emergencyDisable: (8, HostIndex(0))
-        case .clearHoldOut: (9, HostIndex(0))
+        case .clearQuarantine: (9, HostIndex(0))
         case .forceForm: (10, HostIndex(0))
         case .allAbandoned: (24, HostIndex(0))
         case .giveUp: (11, HostIndex(0))

@@ -50,10 +50,11 @@ struct MajorityRule: BitwiseCopyable {
         (epochs[place], self.members[place]) = (epoch, members)
     }
 
-    /// Whether the life of `host` that `newest` names can find a majority without the hosts in `stopped`.
+    /// Whether the incarnation of `host` that `newest` names can find a majority without the hosts in
+    /// `stopped`.
     ///
-    /// `slot` is the newest valid slot of `host`. That life holds the view that its slot shows, or a later
-    /// one.
+    /// `slot` is the newest valid slot of `host`. That incarnation holds the view that its slot shows, or a
+    /// later one.
     func mayHaveMajority(
         _ host: HostIndex,
         slot: Slot,

@@ -56,7 +56,7 @@ extension Announcement {
             encodeSight(in: &coder)
         case .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority,
             .waitingToJoin, .selfFence,
-            .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay,
+            .readBackMismatch, .watchdogRefused, .otherIncarnation, .formerEndForgiven, .quarantineGaveWay,
             .withdrawing, .isolated, .isolationEnded:
             encodeOwn(in: &coder)
         }
@@ -93,7 +93,7 @@ extension Announcement {
         case .peerUnheard, .peerHeard, .peerSlotStale, .peerSlotFresh, .holdChanged, .netOKChanged,
             .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority, .waitingToJoin,
             .selfFence,
-            .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay,
+            .readBackMismatch, .watchdogRefused, .otherIncarnation, .formerEndForgiven, .quarantineGaveWay,
             .withdrawing, .isolated, .isolationEnded:
             preconditionFailure("only announcements about views come here")
         }
@@ -124,7 +124,7 @@ extension Announcement {
         case .started, .phaseChanged, .viewAdopted, .proposing, .ballotLost, .certified, .mastershipChanged,
             .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority, .waitingToJoin,
             .selfFence,
-            .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay,
+            .readBackMismatch, .watchdogRefused, .otherIncarnation, .formerEndForgiven, .quarantineGaveWay,
             .withdrawing, .isolated, .isolationEnded:
             preconditionFailure("only announcements about peers and the network come here")
         }
@@ -154,11 +154,11 @@ extension Announcement {
         case .watchdogRefused(let readBack):
             coder.encode(21)
             coder.encode(readBack)
-        case .otherLife(let other):
+        case .otherIncarnation(let other):
             coder.encode(22)
             coder.encode(other)
         case .formerEndForgiven: coder.encode(23)
-        case .holdOutGaveWay: coder.encode(24)
+        case .quarantineGaveWay: coder.encode(24)
         case .isolated(let end, let isEmpty):
             coder.encode(isEmpty ? 29 : 27)
             coder.encode(end)
@@ -186,9 +186,9 @@ extension StatefileDoubt {
             coder.encode(23)
             coder.encode(found)
             coder.encode(expected)
-        case .otherWriter(let life):
+        case .otherWriter(let incarnation):
             coder.encode(24)
-            coder.encode(life)
+            coder.encode(incarnation)
         }
     }
 }

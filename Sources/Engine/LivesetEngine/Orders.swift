@@ -102,11 +102,12 @@ public enum Announcement: BitwiseCopyable, Sendable {
     /// The watchdog's read-back timeout makes the certainly-dead time D larger than the pool allows.
     case watchdogRefused(readBack: TimeSpan)
     /// Another host or a former run is running under this host's name ([INC-2]).
-    case otherLife(OtherLife)
-    /// The former life ended in a whole-pool outage, which does not count against this host ([FAULT-8]).
+    case otherIncarnation(OtherIncarnation)
+    /// The former incarnation ended in a whole-pool outage, which does not count against this host
+    /// ([FAULT-8]).
     case formerEndForgiven
-    /// This host was held out, and joins because no member of the pool is alive ([FAULT-8]).
-    case holdOutGaveWay
+    /// This host was quarantined, and joins because no member of the pool is alive ([FAULT-8]).
+    case quarantineGaveWay
     /// This host would have fenced itself for that reason, but has no VM of the pool ([LEAVE-5]).
     case withdrawing(SelfFenceReason)
     /// The lease has ended, and this host waits behind its gate until that instant at most ([GATE-2]).
@@ -119,16 +120,16 @@ public enum Announcement: BitwiseCopyable, Sendable {
 public enum JoinObstacle: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     /// The statefile cannot be read or written ([JOIN-2]).
     case noStatefile = 1
-    /// Writes of this host's former lives may still land ([VIEW-3]).
-    case quarantine = 2
+    /// Writes of this host's former incarnations may still land ([VIEW-3]).
+    case lateWriteWait = 2
     /// Not heard by, or does not hear, these storage-live members.
     case notHeard = 3
     /// The pool enables only when these hosts have joined as well ([JOIN-3]).
     case waitingForHosts = 4
     /// These members of the last view are not certified dead ([JOIN-4]).
     case notCertified = 5
-    /// Held out by itself ([FAULT-7], [FAULT-8]).
-    case heldOut = 6
+    /// Quarantined by itself ([FAULT-7], [FAULT-8]).
+    case quarantined = 6
     /// The pool is disabled.
     case poolDisabled = 7
     /// The watchdog could not be opened.
@@ -138,9 +139,10 @@ public enum JoinObstacle: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     /// This host runs an older version that does not support the pool's feature level ([VIEW-7]).
     case olderVersion = 10
     /// Another host runs under this host's name ([INC-2]).
-    case otherLife = 11
-    /// An earlier life of this host may still be running; the host waits until it is proved over ([INC-2]).
-    case earlierLife = 12
+    case otherIncarnation = 11
+    /// An earlier incarnation of this host may still be running; the host waits until it is proved over
+    /// ([INC-2]).
+    case earlierIncarnation = 12
 }
 
 /// The figures behind a self-fence.

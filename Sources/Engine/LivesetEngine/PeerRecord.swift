@@ -1,14 +1,22 @@
 import PoolModel
 
 /// Everything that this host knows of one other host.
+///
+/// The `Engine` has one for each row, and changes it only on its own thread, after a statefile round, a
+/// heartbeat or a new view. A restarted daemon begins with empty records. The rules for leases, removals and
+/// certificates read them.
+///
+/// All times are of this host's clock, so no decision compares the clocks of two hosts. A sign of a lower
+/// incarnation than `newest` is never a sign of the present one ([INC-1]). The record has no references, so
+/// the flight recorder can copy it.
 struct PeerRecord: BitwiseCopyable {
     // Identity
-    /// The newest life seen in slot or heartbeat: highest number, newest nonce.
+    /// The newest incarnation seen in slot or heartbeat: highest number, newest nonce.
     var newest = Incarnation.none
-    /// The newest life that proved all lower numbers to be over ([DEAD-3]).
-    var onlyLife = IncarnationNumber.none
-    /// The last time that a life with an outdated number was, or may have been, seen.
-    var olderLifeAt = MonotonicInstant.distantPast
+    /// The newest incarnation that proved all lower numbers to be over ([DEAD-3]).
+    var onlyIncarnation = IncarnationNumber.none
+    /// The last time that an incarnation with an outdated number was, or may have been, seen.
+    var olderIncarnationAt = MonotonicInstant.distantPast
     /// The largest certainly-dead time D that `newest.number` was ever seen to publish.
     var largestD = TimeSpan.zero
     /// The largest grace period G that this host was ever seen to publish.
@@ -30,10 +38,11 @@ struct PeerRecord: BitwiseCopyable {
     /// The time since which the row has advanced without a gap of the storage timeout plus one round interval
     /// (Ts + r).
     var freshSince = MonotonicInstant.distantPast
-    /// The highest number whose slot showed an armed watchdog; only such a life can have held a lease.
+    /// The highest number whose slot showed an armed watchdog; only such an incarnation can have held a
+    /// lease.
     var armed = IncarnationNumber.none
-    /// The `seenAt` after which the slot of a never-armed life stayed unchanged for the certainly-dead time D
-    /// ([JOIN-4]).
+    /// The `seenAt` after which the slot of a never-armed incarnation stayed unchanged for the certainly-dead
+    /// time D ([JOIN-4]).
     var formAroundSeenAt: MonotonicInstant?
     /// When the run in the slot was first seen.
     var runSeenAt = MonotonicInstant.distantFuture
@@ -82,7 +91,7 @@ struct PeerRecord: BitwiseCopyable {
     var grantedSequence: UInt64 = 0
 
     // Death
-    /// The life that the peer's tombstone names, if one was accepted ([DEAD-2]).
+    /// The incarnation that the peer's tombstone names, if one was accepted ([DEAD-2]).
     var tombstone = Incarnation.none
     /// The number under which the peer published *unguarded*; [DEAD-1] never certifies that number.
     var unguarded = IncarnationNumber.none
@@ -98,8 +107,8 @@ struct PeerRecord: BitwiseCopyable {
     var certificate: DeathCertificate?
     /// When this host learnt of the peer's current removal.
     var removalLearntAt = MonotonicInstant.distantPast
-    /// The majority's end M of [DEAD-1] (d) for the life that the newest view names; `distantFuture` while it
-    /// is not known.
+    /// The majority's end M of [DEAD-1] (d) for the incarnation that the newest view names; `distantFuture`
+    /// while it is not known.
     var majorityEndedAt = MonotonicInstant.distantFuture
 
     init(host: HostIndex) {
@@ -121,7 +130,7 @@ struct PeerRecord: BitwiseCopyable {
     /// The issue time of this host's newest heartbeat that came back as a grant or as all-lost.
     var newestPromise: MonotonicInstant { max(newestGrant, newestAllLost) }
 
-    /// The epoch that the peer shows in slot or heartbeat of its current life.
+    /// The epoch that the peer shows in slot or heartbeat of its current incarnation.
     var shownEpoch: Epoch {
         let fromSlot = slot.incarnation.number == newest.number ? slot.epoch : .zero
         return max(fromSlot, heartbeatEpoch)
@@ -151,49 +160,56 @@ struct PeerRecord: BitwiseCopyable {
         (unguarded, unguardedSeenAt) = (number, now)
     }
 
-    /// Whether `slot` was written after the last sign of a life with an outdated number.
-    var isSlotCurrent: Bool { olderLifeAt <= freshAt }
+    /// Whether `slot` was written after the last sign of an incarnation with an outdated number.
+    var isSlotCurrent: Bool { olderIncarnationAt <= freshAt }
 
-    /// Records a sign of `life`, an outdated one, and takes back the proof that it is over ([DEAD-3]).
+    /// Records a sign of `incarnation`, an outdated one, and takes back the proof that it is over ([DEAD-3]).
     ///
-    /// The newest life may have been a clone that is gone, and `life` may have begun after it.
+    /// The newest incarnation may have been a clone that is gone, and `incarnation` may have begun after it.
     mutating func recordOlder(
-        _ life: Incarnation,
+        _ incarnation: Incarnation,
         at now: MonotonicInstant,
         _ mutation: Mutation = Mutation()
     ) {
-        olderLifeAt = now
-        if life.boot != newest.boot, !mutation.olderLifeStaysOver { onlyLife = min(onlyLife, life.number) }
+        olderIncarnationAt = now
+        if incarnation.boot != newest.boot, !mutation.olderIncarnationStaysOver {
+            onlyIncarnation = min(onlyIncarnation, incarnation.number)
+        }
     }
 
-    /// Forgets the newest life, as a restart of the daemon would, if it has been silent for `span` ([INC-1]).
+    /// Forgets the newest incarnation, as a restart of the daemon would, if it has been silent for `span`
+    /// ([INC-1]).
     mutating func forgetNewest(ifSilentFor span: TimeSpan, at now: MonotonicInstant) {
         guard now - max(freshAt, heardAt) >= span else { return }
-        (newest, slot.incarnation, onlyLife) = (.none, .none, .none)
+        (newest, slot.incarnation, onlyIncarnation) = (.none, .none, .none)
     }
 
-    /// Whether a life before the newest one was unguarded, and nothing has proved it dead.
-    private var mayEarlierLifeRunUnguarded: Bool {
-        unguarded != .none && unguarded < newest.number && unguarded >= onlyLife && !isCertified(unguarded)
+    /// Whether an incarnation before the newest one was unguarded, and nothing has proved it dead.
+    private var mayEarlierIncarnationRunUnguarded: Bool {
+        unguarded != .none && unguarded < newest.number && unguarded >= onlyIncarnation
+            && !isCertified(unguarded)
     }
 
-    /// Records a life seen in a slot or heartbeat; false if it is an older one and is ignored ([INC-1]).
-    mutating func meet(_ life: Incarnation) -> Bool {
-        if life.number < newest.number { return false }
-        if life.number > newest.number {
-            olderLifeAt = max(olderLifeAt, heardAt, freshAt)
+    /// Records an incarnation seen in a slot or heartbeat; false if it is an older one and is ignored
+    /// ([INC-1]).
+    mutating func meet(_ incarnation: Incarnation) -> Bool {
+        if incarnation.number < newest.number { return false }
+        if incarnation.number > newest.number {
+            olderIncarnationAt = max(olderIncarnationAt, heardAt, freshAt)
             // In one boot a higher number is taken only when the lower one is over ([INC-1]).
-            if life.boot == newest.boot, onlyLife == newest.number, !mayEarlierLifeRunUnguarded {
-                onlyLife = life.number
+            if incarnation.boot == newest.boot, onlyIncarnation == newest.number,
+                !mayEarlierIncarnationRunUnguarded
+            {
+                onlyIncarnation = incarnation.number
             }
             largestD = .zero
             heardAt = .distantPast
             (heartbeatEpoch, heartbeatPhase) = (.zero, .empty)
-            (newest, gaveNotice) = (life, false)
+            (newest, gaveNotice) = (incarnation, false)
             (lastSequence, grantedSequence) = (0, 0)
-        } else if life.nonce != newest.nonce {
-            newest.nonce = life.nonce
-            newest.boot = life.boot
+        } else if incarnation.nonce != newest.nonce {
+            newest.nonce = incarnation.nonce
+            newest.boot = incarnation.boot
             gaveNotice = false
             lastSequence = 0
             heartbeatEpoch = .zero
@@ -245,30 +261,34 @@ struct PeerRecord: BitwiseCopyable {
         return true
     }
 
-    /// Checks whether the newest life proves that the earlier ones are over ([DEAD-3]).
+    /// Checks whether the newest incarnation proves that the earlier ones are over ([DEAD-3]).
     ///
-    /// The proof holds if the newest life watched for earlier lives before it took its number ([INC-2]) and
-    /// this host has heard none of them since. If the peer's slot does not say so, the earlier lives count as
-    /// over at `unprovedEnd`. In both cases the newest life must have written its slot after the last sign of
-    /// an earlier life.
-    mutating func judgeEarlierLives(at now: MonotonicInstant, _ timing: Timing, unprovedEnd: MonotonicInstant)
-    {
-        guard onlyLife < newest.number, verdict == .valid, slot.incarnation.number == newest.number else {
+    /// The proof holds if the newest incarnation watched for earlier incarnations before it took its number
+    /// ([INC-2]) and this host has heard none of them since. If the peer's slot does not say so, the earlier
+    /// incarnations count as over at `unprovedEnd`. In both cases the newest incarnation must have written
+    /// its slot after the last sign of an earlier incarnation.
+    mutating func judgeEarlierIncarnations(
+        at now: MonotonicInstant,
+        _ timing: Timing,
+        unprovedEnd: MonotonicInstant
+    ) {
+        guard onlyIncarnation < newest.number, verdict == .valid, slot.incarnation.number == newest.number
+        else {
             return
         }
         guard isSlotCurrent else { return }
-        // Silence, however long, does not prove that a life without a watchdog is over.
-        if !slot.isOnlyLife, mayEarlierLifeRunUnguarded { return }
-        let end = slot.isOnlyLife ? olderLifeAt + timing.networkTimeout : unprovedEnd
-        if now >= end { onlyLife = newest.number }
+        // Silence, however long, does not prove that an incarnation without a watchdog is over.
+        if !slot.isOnlyIncarnation, mayEarlierIncarnationRunUnguarded { return }
+        let end = slot.isOnlyIncarnation ? olderIncarnationAt + timing.networkTimeout : unprovedEnd
+        if now >= end { onlyIncarnation = newest.number }
     }
 }
 
 extension PeerRecord: StateCodable {
     mutating func code(in coder: inout StateCoder) {
         coder.code(&newest)
-        coder.code(&onlyLife)
-        coder.code(&olderLifeAt)
+        coder.code(&onlyIncarnation)
+        coder.code(&olderIncarnationAt)
         coder.code(&largestD)
         coder.code(&largestG)
         codeStatefile(in: &coder)

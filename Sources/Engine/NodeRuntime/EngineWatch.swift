@@ -3,13 +3,13 @@ public import PoolModel
 
 /// When this host saw each step of another host's loss, on its own clock.
 public struct HostLoss: BitwiseCopyable, Sendable {
-    /// The lost life; `none` if this run has seen no loss of the host.
+    /// The lost incarnation; `none` if this run has seen no loss of the host.
     public var number = IncarnationNumber.none
     /// The view that removed the host.
     public var removedIn = Epoch.zero
     /// The host's last sign of life on the channel that failed.
     public var lastSignAt = MonotonicInstant.distantPast
-    /// The last heartbeat of the lost life.
+    /// The last heartbeat of the lost incarnation.
     public var lastHeardAt = MonotonicInstant.distantPast
     /// When this host noticed the silence.
     public var noticedAt = MonotonicInstant.distantPast
@@ -17,9 +17,10 @@ public struct HostLoss: BitwiseCopyable, Sendable {
     public var removedAt = MonotonicInstant.distantPast
     /// When this host knew that the lost host was dead; `distantFuture` until then.
     public var certifiedAt = MonotonicInstant.distantFuture
-    /// The host's next life was heard in the same boot: it has withdrawn, and was never off ([LEAVE-5]).
+    /// The host's next incarnation was heard in the same boot: it has withdrawn, and was never off
+    /// ([LEAVE-5]).
     public var hasStayedUp = false
-    /// Why the view left the host out; nil if the host's next life has replaced the lost life.
+    /// Why the view left the host out; nil if the host's next incarnation has replaced the lost incarnation.
     public var removal: RemovalReason?
     /// Why the host has fenced itself, if one of its last heartbeats said so.
     public var fence: SelfFenceReason?
@@ -70,11 +71,11 @@ struct EngineWatch {
         var stale: Silence?
         /// The peer's number in the adopted view; `none` unless it is a member.
         var memberNumber = IncarnationNumber.none
-        /// The last heartbeat of a life while it was a member.
+        /// The last heartbeat of an incarnation while it was a member.
         var memberHeardAt = MonotonicInstant.distantPast
-        /// The peer's newest life that another one has followed in the same boot.
+        /// The peer's newest incarnation that another one has followed in the same boot.
         var outlived = IncarnationNumber.none
-        /// The peer's newest life that has said that it fences itself.
+        /// The peer's newest incarnation that has said that it fences itself.
         var fence: (number: IncarnationNumber, reason: SelfFenceReason, at: MonotonicInstant)?
         /// For each network, the peer's newest sequence, and which of the last 64 heartbeats came after a
         /// gap.
@@ -218,7 +219,7 @@ struct EngineWatch {
             figures.losses[host] = loss
             recordFence(of: host)
         }
-        // A view that no longer carries the life proves its death as well ([SAFE-1]).
+        // A view that no longer carries the incarnation proves its death as well ([SAFE-1]).
         if entry.standing == .absent || entry.number != figures.losses[host].number { certify(host, now) }
     }
 

@@ -10,7 +10,7 @@ public import PoolModel
 /// the loop neither feeds nor fences ([LEASE-2], [LEASE-3]).
 ///
 /// When the lease ends or the engine orders a fence, the loop stops feeding at once. It gives the rest of the
-/// process `Timing.fenceLimit` to stop guests and write last words, and then fires. It fires at once on
+/// process `Timing.fenceLimit` to stop guests and write fence reason, and then fires. It fires at once on
 /// `Order.fire`, or if it notices the expiry more than W late, which means that the host slept. It calls
 /// reboot(2) only if no watchdog is open or the watchdog's reset is overdue (decision 0020).
 ///

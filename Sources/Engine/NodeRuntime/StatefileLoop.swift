@@ -42,14 +42,14 @@ public struct StatefileLoop<
     /// Runs one round and fills in every field of `result`, except the readings of failed steps.
     public mutating func perform(_ request: RoundRequest, into result: RoundResult) {
         let start = round.clock.now()
-        if request.restartsQuarantine { port.restartQuarantine(now: start) }
+        if request.restartsLateWriteWait { port.restartLateWriteWait(now: start) }
         port.prepareRound(now: start)
         var step = round.begin(request, into: result, startedAt: start, unsettled: port.unsettledSubBlocks)
         while step != .end { step = carryOut(step, into: result) }
         round.conclude(
             into: result,
             unsettled: port.unsettledSubBlocks,
-            formerLivesSettled: port.formerLivesSettled(now: result.completedAt)
+            formerIncarnationsSettled: port.formerIncarnationsSettled(now: result.completedAt)
         )
     }
 

@@ -22,12 +22,12 @@ public protocol StatefilePort: ~Copyable {
     mutating func readBallots(into area: inout AlignedBuffer, byteCount: Int) -> Bool
     /// A bit mask of this host's sub-blocks with a write that may still land ([VIEW-3]).
     var unsettledSubBlocks: UInt8 { get }
-    /// Whether no write of this host's former lives can land any more ([VIEW-3]).
+    /// Whether no write of this host's former incarnations can land any more ([VIEW-3]).
     ///
-    /// Once true, it stays true until `restartQuarantine`.
-    mutating func formerLivesSettled(now: MonotonicInstant) -> Bool
-    /// Counts every write issued under this host's name until now as a former life's write.
-    mutating func restartQuarantine(now: MonotonicInstant)
+    /// Once true, it stays true until `restartLateWriteWait`.
+    mutating func formerIncarnationsSettled(now: MonotonicInstant) -> Bool
+    /// Counts every write issued under this host's name until now as a former incarnation's write.
+    mutating func restartLateWriteWait(now: MonotonicInstant)
 }
 
 /// The engine loop's interface for exchanging rounds with the storage loop.

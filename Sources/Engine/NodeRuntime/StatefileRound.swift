@@ -171,13 +171,13 @@ public struct StatefileRound<
     public mutating func conclude(
         into result: RoundResult,
         unsettled: UInt8,
-        formerLivesSettled: Bool
+        formerIncarnationsSettled: Bool
     ) {
         precondition(step == .end, "a round is concluded after its last step")
         if result.slotsRead { decodeSlots(into: result) }
         if result.ballotsRead { result.ballotsRead = decodeBallots(into: result) }
         result.unsettledSubBlocks = unsettled
-        result.formerLivesSettled = formerLivesSettled
+        result.formerIncarnationsSettled = formerIncarnationsSettled
         count(result)
     }
 
@@ -201,7 +201,7 @@ public struct StatefileRound<
 
     // MARK: order of the steps
 
-    /// Whether the slot belongs to another life, so this host must not overwrite it ([INC-2]).
+    /// Whether the slot belongs to another incarnation, so this host must not overwrite it ([INC-2]).
     private func yields(to found: SlotMark?) -> Bool {
         guard request.yields, let found, let slot = request.slot else { return false }
         return found.incarnation.boot != slot.incarnation.boot && found != request.replaced

@@ -37,7 +37,7 @@ public struct Echo: BitwiseCopyable, Hashable, Sendable {
 public struct Heartbeat: BitwiseCopyable, Equatable, Sendable {
     /// The host that sends the heartbeat.
     public var sender: HostIndex
-    /// The life that sends it.
+    /// The incarnation that sends it.
     public var incarnation: Incarnation
     /// Grows with each heartbeat of this run; every network carries the same sequence.
     public var sequence: UInt64

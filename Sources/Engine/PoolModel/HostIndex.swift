@@ -1,6 +1,6 @@
 /// Identifies a host by its row in the host table of the statefile header.
 ///
-/// Range: 0 ..< `HostIndex.limit`. An index names the same host for the life of a pool generation.
+/// Range: 0 ..< `HostIndex.limit`. An index names the same host for the incarnation of a pool generation.
 public struct HostIndex: BitwiseCopyable, Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The maximum number of hosts in a pool.
     public static let limit = 64

@@ -1,4 +1,4 @@
-/// Counts a host's attempts to join; it grows with each new life ([INC-1]).
+/// Counts a host's attempts to join; it grows with each new incarnation ([INC-1]).
 ///
 /// 0 means "never": no host ever runs under number 0.
 public struct IncarnationNumber: BitwiseCopyable, Hashable, Comparable, Sendable, CustomStringConvertible {
@@ -50,9 +50,9 @@ public struct RunNonce: BitwiseCopyable, Hashable, Sendable {
     public static let none = RunNonce(0)
 }
 
-/// One life of a host: its number, the kernel's boot and the daemon's run ([INC-1]).
+/// One incarnation of a host: its number, the kernel's boot and the daemon's run ([INC-1]).
 public struct Incarnation: BitwiseCopyable, Hashable, Sendable {
-    /// The number by which views identify this life; it only grows.
+    /// The number by which views identify this incarnation; it only grows.
     public var number: IncarnationNumber
     /// The kernel's boot id.
     public var boot: BootID
@@ -66,7 +66,7 @@ public struct Incarnation: BitwiseCopyable, Hashable, Sendable {
         self.nonce = nonce
     }
 
-    /// No life at all.
+    /// No incarnation at all.
     public static let none = Incarnation(number: .none, boot: .none, nonce: .none)
 }
 

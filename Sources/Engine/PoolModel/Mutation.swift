@@ -74,12 +74,12 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case unarmedExpires
         /// [DEAD-3] A new boot id is enough to certify, although a higher number is required (hole H6).
         case newBootByBootID
-        /// [DEAD-3] A life counts as over, although it has shown itself since.
-        case olderLifeStaysOver
+        /// [DEAD-3] An incarnation counts as over, although it has shown itself since.
+        case olderIncarnationStaysOver
         /// [INC-1] A host ignores a member for ever, because it once saw a clone of it.
         case cloneRemembered
-        /// [DEAD-2] The tombstone of an earlier life certifies the current one.
-        case tombstoneOfAnotherLife
+        /// [DEAD-2] The tombstone of an earlier incarnation certifies the current one.
+        case tombstoneOfAnotherIncarnation
         /// [WRITE-1] The end of every emulator proves that its writes are over.
         case writesEndWithProcess
         /// [WRITE-2] A host whose guest has left writes behind never resets.
@@ -90,8 +90,8 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case tombstoneWithoutProof
         /// [DEAD-4] Fence agents are asked about a host that is unheard, before a view has removed it.
         case agentBeforeView
-        /// [DEAD-4] The agents' proof counts for whichever life the view names when the proof arrives.
-        case proofOfWrongLife
+        /// [DEAD-4] The agents' proof counts for whichever incarnation the view names when the proof arrives.
+        case proofOfWrongIncarnation
         /// [DEAD-4] The agents' word counts although the host still shows signs of life.
         case agentBelievedAtOnce
         /// [DEAD-6] The word of an agent that was never verified is a proof.
@@ -173,7 +173,8 @@ public struct Mutation: BitwiseCopyable, Sendable {
         /// [INC-2] A clone waits only for the certainly-dead time D, although its original may live in a
         /// majority.
         case cloneIgnoresMajority
-        /// [INC-2] A run that takes over from another machine dates that life's promises by its own start.
+        /// [INC-2] A run that takes over from another machine dates that incarnation's promises by its own
+        /// start.
         case formerPromisesForgotten
 
         // MARK: Views
@@ -187,7 +188,7 @@ public struct Mutation: BitwiseCopyable, Sendable {
         /// [VIEW-3] All ballot records go to one sub-block.
         case oneSubBlock
         /// [VIEW-3] A new run writes ballots and promises at once (hole H10).
-        case quarantineSkipped
+        case lateWriteWaitSkipped
         /// [VIEW-1] Only the members' ballot blocks are read.
         case membersBallotsOnly
         /// [VIEW-2a] A decided view is adopted before it is published (hole H9).
@@ -230,12 +231,12 @@ public struct Mutation: BitwiseCopyable, Sendable {
         /// [INC-2] A run without an incarnation file assumes that it is the first run.
         case missingFileIsFirstStart
         /// [INC-2] A run takes a new number at once, even if another host runs under its name.
-        case formerLifeUnwatched
-        /// [INC-2] An unchanged row proves an unknown life over while no other member writes.
+        case formerIncarnationUnwatched
+        /// [INC-2] An unchanged row proves an unknown incarnation over while no other member writes.
         case silenceUnwitnessed
-        /// A run that takes over from another machine does not begin its quarantine again ([VIEW-3]).
-        case quarantineOnlyOnce
-        /// [INC-2] The wait for an earlier life runs while peers still hear that life.
+        /// A run that takes over from another machine does not begin its late-write wait again ([VIEW-3]).
+        case lateWriteWaitOnlyOnce
+        /// [INC-2] The wait for an earlier incarnation runs while peers still hear that incarnation.
         case hearingForgotten
         /// [DEAD-3] Any new boot proves that an unguarded host is dead.
         case unguardedReplaced
@@ -307,8 +308,8 @@ public struct Mutation: BitwiseCopyable, Sendable {
 
         /// [SAFE-1] The master restarts the VMs of a removed host without a death certificate.
         case restartWithoutCertificate
-        /// [SAFE-1] The certificate of an earlier life counts for a later one.
-        case certificateOfEarlierLife
+        /// [SAFE-1] The certificate of an earlier incarnation counts for a later one.
+        case certificateOfEarlierIncarnation
         /// [ACT-3] A report from an earlier epoch proves that a VM does not run.
         case oldReportTrusted
         /// [ACT-3] A start order lapses although its host can still carry it out.
@@ -333,7 +334,7 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case orderOfAnotherHost
         /// [ACT-1] A guest starts without the daemon's permit.
         case permitSkipped
-        /// [ACT-2] A restart is ordered without its certificate in the ledger.
+        /// [ACT-2] A restart is ordered without its certificate in the history.
         case certificateUnrecorded
         /// [LIVE-1] A protected VM stays off after the loss of its host.
         case protectedLeftOff
@@ -344,7 +345,7 @@ public struct Mutation: BitwiseCopyable, Sendable {
         /// [REC-1] A manager writes nothing more after a failed write.
         case failedWriteNotRepeated
         /// [REC-1] A manager writes its record area before its daemon has a number.
-        case areaOfAnotherLife
+        case areaOfAnotherIncarnation
         /// [OWN-2] A start is admitted before its claim is on the statefile.
         case claimNotWritten
         /// [OWN-2] Another domain may write to a VM's disk.
@@ -378,7 +379,7 @@ public struct Mutation: BitwiseCopyable, Sendable {
         /// [CONF-6] A daemon restarts for a change before a view carries its certificate.
         case restartForgetsCertificate
         /// [CONF-6] A daemon restarts for a change while a portal is down.
-        case restartIntoQuarantine
+        case restartIntoLateWriteWait
         /// [REC-2] A manager starts without its local copy.
         case localCopyIgnored
         /// [OWN-1] A host keeps and trusts its old definition of a VM that has moved.

@@ -1,13 +1,13 @@
 // `StateCodable` conformances for the records that hosts exchange and for death certificates.
 
-extension LastWords: StateCodable {
+extension FenceReasonText: StateCodable {
     /// Codes the count, then eight bytes per word.
     public mutating func code(in coder: inout StateCoder) {
         var byteCount = UInt8(count)
         coder.code(&byteCount)
-        if Int(byteCount) > LastWords.limit { coder.refuse() }
-        var text = LastWords()
-        for place in 0..<LastWords.limit / 8 {
+        if Int(byteCount) > FenceReasonText.limit { coder.refuse() }
+        var text = FenceReasonText()
+        for place in 0..<FenceReasonText.limit / 8 {
             var word: UInt64 = 0
             for index in 0..<8 where place * 8 + index < count {
                 word |= UInt64(self[place * 8 + index]) << UInt64(8 * index)
@@ -45,9 +45,9 @@ extension Slot: StateCodable {
         coder.code(&ballotInstance)
         coder.code(&netOK)
         coder.code(&hold)
-        coder.code(&quarantineOver)
+        coder.code(&lateWriteWaitOver)
         coder.code(&hasGuests)
-        coder.code(&isOnlyLife)
+        coder.code(&isOnlyIncarnation)
         coder.code(&isGoing)
         coder.code(&weight)
         coder.code(&recentRemovals)
@@ -62,7 +62,7 @@ extension Slot: StateCodable {
         coder.code(&hears)
         coder.code(&vouches)
         coder.code(&grantAges)
-        coder.code(&lastWords)
+        coder.code(&fenceReason)
         coder.code(&origin)
     }
 }
@@ -152,7 +152,7 @@ extension RoundRequest: StateCodable {
         coder.code(&readsBallots)
         coder.code(&rowLimit)
         coder.code(&yields)
-        coder.code(&restartsQuarantine)
+        coder.code(&restartsLateWriteWait)
         coder.code(&replaced, blank: SlotMark(Slot(emptyFor: HostIndex(0))))
     }
 }

@@ -45,14 +45,15 @@ public struct RoundRequest: BitwiseCopyable, Sendable {
     public var readsBallots: Bool
     /// How many rows are read, from the first; the readings of the others stay as they are ([VIEW-1a]).
     public var rowLimit = UInt8(HostIndex.limit)
-    /// Whether the round skips its writes if the slot shows another life, except `replaced` ([INC-2]).
+    /// Whether the round skips its writes if the slot shows another incarnation, except `replaced` ([INC-2]).
     ///
     /// This is set while the host is not yet a member.
     public var yields: Bool
-    /// The newest slot of an earlier life, which this one replaces.
+    /// The newest slot of an earlier incarnation, which this one replaces.
     public var replaced: SlotMark?
-    /// Whether the quarantine begins again before this round, because another life has just ended ([VIEW-3]).
-    public var restartsQuarantine = false
+    /// Whether the late-write wait begins again before this round, because another incarnation has just ended
+    /// ([VIEW-3]).
+    public var restartsLateWriteWait = false
 
     /// Creates a round that only reads.
     public init(id: UInt64) {
@@ -92,7 +93,7 @@ public struct SlotReading: BitwiseCopyable, Sendable {
 
 /// Identifies one version of a slot and its writer.
 public struct SlotMark: BitwiseCopyable, Sendable, Equatable {
-    /// The life that wrote it.
+    /// The incarnation that wrote it.
     public var incarnation: Incarnation
     /// The slot's sequence.
     public var sequence: UInt64
@@ -156,8 +157,8 @@ public final class RoundResult {
     public var ballots: [BallotReading]
     /// A bit mask of this host's sub-blocks with a write that may still land ([VIEW-3]).
     public var unsettledSubBlocks: UInt8 = 0
-    /// Whether the transport knows that writes of former lives can no longer land ([VIEW-3]).
-    public var formerLivesSettled = false
+    /// Whether the transport knows that writes of former incarnations can no longer land ([VIEW-3]).
+    public var formerIncarnationsSettled = false
 
     /// A result with room for `hostCount` hosts.
     public init(hostCount: Int) {

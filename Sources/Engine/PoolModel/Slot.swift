@@ -15,7 +15,7 @@ public enum HostPhase: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     /// Runs without a watchdog after an emergency disable ([LEAVE-2]); never certified by [DEAD-1].
     case unguarded = 6
     /// Stays out by itself: flapping or boot loop ([FAULT-7], [FAULT-8]).
-    case heldOut = 7
+    case quarantined = 7
     /// The pool is disabled, and this host disarmed ([LEAVE-2]).
     case disabled = 8
 }
@@ -78,7 +78,7 @@ public struct SlotOrigin: BitwiseCopyable, Hashable, Sendable {
 }
 
 /// The text that a host leaves behind, at most 216 bytes of UTF-8, stored in place.
-public struct LastWords: BitwiseCopyable, Sendable {
+public struct FenceReasonText: BitwiseCopyable, Sendable {
     /// The maximum byte count of text.
     public static let limit = 216
     /// The limit in groups of eight bytes.
@@ -102,7 +102,7 @@ public struct LastWords: BitwiseCopyable, Sendable {
 
     /// Adds one byte of UTF-8; beyond the limit it is dropped.
     public mutating func append(_ byte: UInt8) {
-        guard count < LastWords.limit else { return }
+        guard count < FenceReasonText.limit else { return }
         groups[count / 8] |= UInt64(byte) << UInt64(count % 8 * 8)
         count += 1
     }
@@ -134,11 +134,13 @@ public struct LastWords: BitwiseCopyable, Sendable {
     }
 }
 
-extension LastWords: Equatable {
+extension FenceReasonText: Equatable {
     /// Whether the texts are the same.
-    public static func == (left: LastWords, right: LastWords) -> Bool {
+    public static func == (left: FenceReasonText, right: FenceReasonText) -> Bool {
         guard left.count == right.count else { return false }
-        for index in 0..<LastWords.groupCount where left.groups[index] != right.groups[index] { return false }
+        for index in 0..<FenceReasonText.groupCount where left.groups[index] != right.groups[index] {
+            return false
+        }
         return true
     }
 }
@@ -149,7 +151,7 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
     public var owner: HostIndex
     /// Grows with each write of this incarnation number, over all runs of the daemon ([INC-3]).
     public var sequence: UInt64
-    /// The life that wrote it.
+    /// The incarnation that wrote it.
     public var incarnation: Incarnation
     /// What the host is doing.
     public var phase: HostPhase
@@ -167,12 +169,12 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
     public var netOK: Bool
     /// A hold of [FAULT-3] is in force.
     public var hold: Bool
-    /// VIEW-3's quarantine of this run is over.
-    public var quarantineOver: Bool
+    /// VIEW-3's late-write wait of this run is over.
+    public var lateWriteWaitOver: Bool
     /// Guests run here.
     public var hasGuests: Bool
-    /// Every life of this host with a lower number was over when this one took its number ([INC-2]).
-    public var isOnlyLife: Bool
+    /// Every incarnation of this host with a lower number was over when this one took its number ([INC-2]).
+    public var isOnlyIncarnation: Bool
     /// The host gives notice that it may stop at any moment ([FAULT-10]).
     public var isGoing = false
     /// The host's weight in partitions and elections.
@@ -181,7 +183,7 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
     public var recentRemovals: UInt8
     /// Self-fences in a row without a stable hour between ([FAULT-8]).
     public var selfFences: UInt8
-    /// Why the last life fenced itself, if it did.
+    /// Why the last incarnation fenced itself, if it did.
     public var lastFence: SelfFenceReason?
     /// The newest protocol feature level that this run supports ([VIEW-7]); 0 means 1.
     public var featureLevel: UInt16
@@ -201,8 +203,8 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
     public var vouches: PerHost<IncarnationNumber>
     /// Per host that left the view: the age of the newest grant or all-lost echo to it.
     public var grantAges: PerHost<GrantAge>
-    /// The host's last words, kept across reboots until they are replaced.
-    public var lastWords: LastWords
+    /// The host's fence reason, kept across reboots until they are replaced.
+    public var fenceReason: FenceReasonText
     /// The host that wrote it.
     public var origin: SlotOrigin
 
@@ -215,8 +217,8 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
         epoch = .zero
         (certainlyDead, grace, watchdog) = (.zero, .zero, .zero)
         ballotInstance = .zero
-        (netOK, hold, quarantineOver, hasGuests) = (false, false, false, false)
-        isOnlyLife = false
+        (netOK, hold, lateWriteWaitOver, hasGuests) = (false, false, false, false)
+        isOnlyIncarnation = false
         (weight, recentRemovals, selfFences) = (0, 0, 0)
         lastFence = nil
         featureLevel = 0
@@ -224,7 +226,7 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
         hears = PerHost(repeating: .none)
         vouches = PerHost(repeating: .none)
         grantAges = PerHost(repeating: .none)
-        lastWords = LastWords()
+        fenceReason = FenceReasonText()
         origin = .unknown
     }
 }

@@ -137,7 +137,7 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
     /// A live member writes at least once per storage timeout Ts, its daemon may pause for less than the
     /// watchdog timeout W, and reading the write takes one more round. `watchdog` is the W stated in the
     /// slot, or 0 if there is none.
-    public func formerLifeWatch(watchdog other: TimeSpan) -> TimeSpan {
+    public func formerIncarnationWatch(watchdog other: TimeSpan) -> TimeSpan {
         max(watchdog, other) + storageTimeout + roundInterval
     }
 

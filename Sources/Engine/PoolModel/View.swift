@@ -49,7 +49,7 @@ public enum RemovalReason: UInt8, BitwiseCopyable, Sendable, CaseIterable {
 
 /// The status of one host in a view.
 public enum HostStanding: UInt8, BitwiseCopyable, Sendable {
-    /// Not in the liveset, and none of its lives still needs a death certificate.
+    /// Not in the liveset, and none of its incarnations still needs a death certificate.
     case absent = 0
     /// The host is in the liveset.
     case member = 1

@@ -8,8 +8,8 @@ public import PoolModel
 ///
 ///     offset  size  field              meaning
 ///     32      1     phase              `HostPhase`
-///     33      1     flags              1 netOK, 2 hold, 4 quarantine over, 8 has guests, 16 asks to disable,
-///                                      32 asks to enable, 64 only life, 128 going
+///     33      1     flags              1 netOK, 2 hold, 4 late-write wait over, 8 has guests,
+///                                      16 asks to disable, 32 asks to enable, 64 only incarnation, 128 going
 ///     34      2     weight
 ///     36      4     number             incarnation number
 ///     40      8     sequence
@@ -26,9 +26,9 @@ public import PoolModel
 ///     122     1     self-fences
 ///     123     1     last fence         `SelfFenceReason`; 0 for none
 ///     124     1     host count n       rows that follow
-///     125     1     words              bytes of last words, at most 216
+///     125     1     words              bytes of fence reason, at most 216
 ///     126     2     feature level      newest that the run supports; 0 for 1
-///     128     216   last words         UTF-8, padded with zeros
+///     128     216   fence reason         UTF-8, padded with zeros
 ///     344     16    address            of the writer, big-endian; 0 for unknown
 ///     360     8     machine            hash of the writer's machine-id; 0 for unknown
 ///     368     12 n  rows               for each row, in order:
@@ -51,11 +51,11 @@ enum SlotFormat {
         var flags: UInt8 = 0
         if slot.netOK { flags |= 1 }
         if slot.hold { flags |= 2 }
-        if slot.quarantineOver { flags |= 4 }
+        if slot.lateWriteWaitOver { flags |= 4 }
         if slot.hasGuests { flags |= 8 }
         if slot.requests.asksDisable { flags |= 16 }
         if slot.requests.asksEnable { flags |= 32 }
-        if slot.isOnlyLife { flags |= 64 }
+        if slot.isOnlyIncarnation { flags |= 64 }
         if slot.isGoing { flags |= 128 }
         return flags
     }
@@ -63,11 +63,11 @@ enum SlotFormat {
     static func setFlags(_ flags: UInt8, of slot: inout Slot) {
         slot.netOK = flags & 1 != 0
         slot.hold = flags & 2 != 0
-        slot.quarantineOver = flags & 4 != 0
+        slot.lateWriteWaitOver = flags & 4 != 0
         slot.hasGuests = flags & 8 != 0
         slot.requests.asksDisable = flags & 16 != 0
         slot.requests.asksEnable = flags & 32 != 0
-        slot.isOnlyLife = flags & 64 != 0
+        slot.isOnlyIncarnation = flags & 64 != 0
         slot.isGoing = flags & 128 != 0
     }
 
@@ -95,9 +95,11 @@ enum SlotFormat {
         writer.write(slot.selfFences, to: &bytes)
         writer.write(slot.lastFence?.rawValue ?? 0, to: &bytes)
         writer.write(UInt8(hostCount), to: &bytes)
-        writer.write(UInt8(slot.lastWords.count), to: &bytes)
+        writer.write(UInt8(slot.fenceReason.count), to: &bytes)
         writer.write(slot.featureLevel, to: &bytes)
-        for index in 0..<LastWords.groupCount { writer.write(slot.lastWords[group: index], to: &bytes) }
+        for index in 0..<FenceReasonText.groupCount {
+            writer.write(slot.fenceReason[group: index], to: &bytes)
+        }
         writer.writeBigEndian(slot.origin.address, to: &bytes)
         writer.write(slot.origin.machine, to: &bytes)
         for row in 0..<hostCount {
@@ -151,12 +153,12 @@ enum SlotFormat {
         from bytes: Span<UInt8>
     ) -> Bool {
         let words = Int(reader.readUInt8(from: bytes))
-        guard words <= LastWords.limit else { return false }
+        guard words <= FenceReasonText.limit else { return false }
         slot.featureLevel = reader.readUInt16(from: bytes)
-        slot.lastWords = LastWords()
-        for index in 0..<LastWords.groupCount {
+        slot.fenceReason = FenceReasonText()
+        for index in 0..<FenceReasonText.groupCount {
             let group = reader.readUInt64(from: bytes)
-            slot.lastWords.append(group: group, byteCount: min(max(words - index * 8, 0), 8))
+            slot.fenceReason.append(group: group, byteCount: min(max(words - index * 8, 0), 8))
         }
         let address = reader.readBigEndianUInt128(from: bytes)
         let machine = reader.readUInt64(from: bytes)

@@ -24,20 +24,20 @@ package enum DriverContract: String, CaseIterable, Sendable {
 
     /// What the driver does wrong; empty when it keeps the clause.
     package func violations(on ground: any DriverGround) throws -> [String] {
-        let trial = try DriverCase(ground)
-        defer { trial.clear() }
+        let testFailover = try DriverCase(ground)
+        defer { testFailover.clear() }
         switch self {
-        case .refusedStart: try trial.refusedStart()
-        case .start: try trial.start()
-        case .badDefinition: trial.badDefinition()
-        case .stop: try trial.stop(byForce: false)
-        case .kill: try trial.stop(byForce: true)
-        case .adoption: try trial.adoption()
-        case .prepareIncoming: try trial.prepareIncoming()
-        case .migrateOut: try trial.migrateOut()
-        case .lostMigration: try trial.lostMigration()
+        case .refusedStart: try testFailover.refusedStart()
+        case .start: try testFailover.start()
+        case .badDefinition: testFailover.badDefinition()
+        case .stop: try testFailover.stop(byForce: false)
+        case .kill: try testFailover.stop(byForce: true)
+        case .adoption: try testFailover.adoption()
+        case .prepareIncoming: try testFailover.prepareIncoming()
+        case .migrateOut: try testFailover.migrateOut()
+        case .lostMigration: try testFailover.lostMigration()
         }
-        return trial.violations
+        return testFailover.violations
     }
 }
 

@@ -1,6 +1,6 @@
 import Glibc
 
-/// Files and folders of the lab: small helpers that say what failed.
+/// Files and directories of the lab: small helpers that say what failed.
 package enum FileTree {
     package static func exists(_ path: String) -> Bool {
         // SAFETY: the path is a NUL-terminated copy that lives during the call.
@@ -45,8 +45,8 @@ package enum FileTree {
         return outcome
     }
 
-    /// Makes a folder and those above it.
-    package static func makeFolder(_ path: String, mode: UInt32 = 0o755) throws(LabError) {
+    /// Makes a directory and those above it.
+    package static func makeDirectory(_ path: String, mode: UInt32 = 0o755) throws(LabError) {
         var built = ""
         for part in path.split(separator: "/") {
             built += "/" + part
@@ -59,11 +59,11 @@ package enum FileTree {
         }
     }
 
-    /// The names in a folder, sorted; empty when it cannot be read.
-    package static func names(in folder: String) -> [String] {
+    /// The names in a directory, sorted; empty when it cannot be read.
+    package static func names(in directory: String) -> [String] {
         // SAFETY: opendir gives a handle that this function alone uses and closes; readdir's entry lives
         // until the next call, and its name, a NUL-terminated array inside the entry, is copied before.
-        guard let handle = unsafe opendir(folder) else { return [] }
+        guard let handle = unsafe opendir(directory) else { return [] }
         var names: [String] = []
         while let entry = unsafe readdir(handle) {
             let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) {
@@ -75,27 +75,27 @@ package enum FileTree {
         return names.sorted()
     }
 
-    /// Removes a file or an empty folder; returns zero or the error number.
+    /// Removes a file or an empty directory; returns zero or the error number.
     @discardableResult
     package static func remove(_ path: String) -> Int32 {
         // SAFETY: the path is a NUL-terminated copy that lives during the call.
         unsafe Glibc.remove(path) == 0 ? 0 : errno
     }
 
-    /// Removes an empty folder, such as a cgroup; returns zero or the error number.
+    /// Removes an empty directory, such as a cgroup; returns zero or the error number.
     @discardableResult
-    package static func removeFolder(_ path: String) -> Int32 {
+    package static func removeDirectory(_ path: String) -> Int32 {
         // SAFETY: as above.
         unsafe rmdir(path) == 0 ? 0 : errno
     }
 
-    /// All folders of a tree, deepest first and the root last: the order in which cgroups are removed.
-    package static func folders(below root: String) -> [String] {
-        names(in: root).map { root + "/" + $0 }.filter { facts($0)?.isFolder ?? false }
-            .flatMap { folders(below: $0) } + [root]
+    /// All directories of a tree, deepest first and the root last: the order in which cgroups are removed.
+    package static func directories(below root: String) -> [String] {
+        names(in: root).map { root + "/" + $0 }.filter { facts($0)?.isDirectory ?? false }
+            .flatMap { directories(below: $0) } + [root]
     }
 
-    /// Removes a folder recursively.
+    /// Removes a directory recursively.
     ///
     /// It never follows a link or crosses a mount point, so a remaining mount keeps its files.
     package static func removeAll(_ path: String) {
@@ -105,22 +105,22 @@ package enum FileTree {
 
     private static func removeAll(_ path: String, device: UInt64) {
         guard let entry = facts(path), entry.device == device else { return }
-        if entry.isFolder {
+        if entry.isDirectory {
             for name in names(in: path) { removeAll(path + "/" + name, device: device) }
-            removeFolder(path)
+            removeDirectory(path)
         } else {
             remove(path)
         }
     }
 
-    private static func facts(_ path: String) -> (device: UInt64, isFolder: Bool)? {
+    private static func facts(_ path: String) -> (device: UInt64, isDirectory: Bool)? {
         var facts = stat()
         // SAFETY: lstat(2) fills the struct that is passed during the call.
         guard unsafe lstat(path, &facts) == 0 else { return nil }
         return (UInt64(facts.st_dev), facts.st_mode & S_IFMT == S_IFDIR)
     }
 
-    /// Renames within one folder tree, replacing what was there.
+    /// Renames within one directory tree, replacing what was there.
     package static func rename(_ from: String, to: String) throws(LabError) {
         // SAFETY: both paths are NUL-terminated copies that live during the call.
         guard unsafe Glibc.rename(from, to) == 0 else {

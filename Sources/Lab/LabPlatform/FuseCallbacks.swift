@@ -36,8 +36,8 @@ enum FuseCallbacks {
     private static func attributes(_ node: FuseNode) -> stat {
         var facts = stat()
         facts.st_ino = ino_t(node.number)
-        facts.st_mode = mode_t(node.permissions) | (node.isFolder ? S_IFDIR : S_IFREG)
-        facts.st_nlink = node.isFolder ? 2 : 1
+        facts.st_mode = mode_t(node.permissions) | (node.isDirectory ? S_IFDIR : S_IFREG)
+        facts.st_nlink = node.isDirectory ? 2 : 1
         facts.st_size = off_t(node.size)
         facts.st_blksize = 4096
         facts.st_blocks = blkcnt_t((node.size + 511) / 512)
@@ -92,9 +92,9 @@ enum FuseCallbacks {
             var facts = FuseCallbacks.attributes(node)
             _ = unsafe fuse_reply_attr(request, &facts, 0)
         }
-        unsafe operations.readdir = { request, folder, size, offset, _ in
+        unsafe operations.readdir = { request, directory, size, offset, _ in
             guard let request = unsafe request else { return }
-            let nodes = unsafe FuseContext.of(request).children(of: folder)
+            let nodes = unsafe FuseContext.of(request).children(of: directory)
             var bytes = [CChar](repeating: 0, count: size)
             var used = 0
             for (position, node) in nodes.enumerated().dropFirst(Int(offset)) {
@@ -128,11 +128,11 @@ enum FuseCallbacks {
             unsafe information.pointee.direct_io = 1
             _ = unsafe fuse_reply_open(request, information)
         }
-        unsafe operations.create = { request, folder, name, _, information in
+        unsafe operations.create = { request, directory, name, _, information in
             guard let request = unsafe request, let name = unsafe name, let information = unsafe information
             else { return }
             let files = unsafe FuseContext.of(request)
-            guard let node = unsafe files.create(String(cString: name), in: folder),
+            guard let node = unsafe files.create(String(cString: name), in: directory),
                 files.open(node.number) == 0
             else {
                 _ = unsafe fuse_reply_err(request, EROFS)

@@ -1,10 +1,10 @@
-/// One file or folder that a FUSE volume shows.
+/// One file or directory that a FUSE volume shows.
 package struct FuseNode: Sendable {
-    /// The node's number; the root folder is 1.
+    /// The node's number; the root directory is 1.
     package var number: UInt64
-    /// The node's name in its folder.
+    /// The node's name in its directory.
     package var name: String
-    package var isFolder: Bool
+    package var isDirectory: Bool
     /// The node's size in bytes.
     package var size: Int64
     package var permissions: UInt32
@@ -12,13 +12,13 @@ package struct FuseNode: Sendable {
     package init(
         number: UInt64,
         name: String,
-        isFolder: Bool = false,
+        isDirectory: Bool = false,
         size: Int64 = 0,
         permissions: UInt32 = 0o600
     ) {
         self.number = number
         self.name = name
-        self.isFolder = isFolder
+        self.isDirectory = isDirectory
         self.size = size
         self.permissions = permissions
     }
@@ -33,9 +33,9 @@ package struct FuseNode: Sendable {
 package protocol FuseFiles: AnyObject {
     /// The node with this number; nil when there is none.
     func node(_ number: UInt64) -> FuseNode?
-    func children(of folder: UInt64) -> [FuseNode]
+    func children(of directory: UInt64) -> [FuseNode]
     /// A new file; nil when none may be made here.
-    func create(_ name: String, in folder: UInt64) -> FuseNode?
+    func create(_ name: String, in directory: UInt64) -> FuseNode?
     func open(_ node: UInt64) -> Int32
     /// The last descriptor of one open is closed.
     func close(_ node: UInt64)

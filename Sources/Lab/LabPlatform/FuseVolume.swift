@@ -13,7 +13,7 @@ package final class FuseVolume {
     /// The volume was unmounted from outside, or the kernel ended it.
     package private(set) var isEnded = false
 
-    /// Mounts `files` at a folder; needs /dev/fuse, and fusermount3 when this is not root.
+    /// Mounts `files` at a directory; needs /dev/fuse, and fusermount3 when this is not root.
     ///
     /// The kernel shows the mount's type as `fuse.KIND`.
     package init(

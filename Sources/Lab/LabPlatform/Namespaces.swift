@@ -22,7 +22,7 @@ package enum Namespaces {
 
     /// Mounts a /sys for the current network namespace and keeps the old cgroup mounts.
     package static func renewSys(stage: String) throws(LabError) {
-        try FileTree.makeFolder(stage)
+        try FileTree.makeDirectory(stage)
         // SAFETY: the text is a NUL-terminated copy that lives during the call.
         try check(unsafe clab_renew_sys(stage), "mount a /sys for the network namespace at \(stage)")
     }

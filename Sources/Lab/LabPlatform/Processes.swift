@@ -182,7 +182,7 @@ package enum Processes {
         return fields.count > 19 ? UInt64(fields[19]) : nil
     }
 
-    /// The name under which a process was started, without folders; nil when there is no such process.
+    /// The name under which a process was started, without directories; nil when there is no such process.
     package static func programName(_ pid: Int32) -> String? {
         guard let line = FileTree.text("/proc/\(pid)/cmdline"), let first = line.split(separator: "\0").first
         else {

@@ -57,7 +57,7 @@ package final class Checker {
         check = DoubleWriterCheck(guestsAreEmulated: guestsAreEmulated)
     }
 
-    /// Reads all logs of the lab in this folder and returns the verdict.
+    /// Reads all logs of the lab in this directory and returns the verdict.
     ///
     /// The lab may be running or stopped.
     package static func report(directory: String) -> CheckReport { Checker(directory: directory).report() }

@@ -40,7 +40,7 @@ package struct CheckFinding: Equatable, Sendable, Codable {
     package var kind: Kind
     package var vm: String
     /// The full description, with hosts, boots and times.
-    package var sentence: String
+    package var message: String
 }
 
 /// Finds every moment at which a VM had two writers, using only the logs of the disk services.
@@ -134,7 +134,7 @@ package struct DoubleWriterCheck: Sendable {
         return CheckFinding(
             kind: kind,
             vm: later.vm,
-            sentence:
+            message:
                 "\(later.vm): the run on \(earlier.host) (boot \(earlier.boot), pid \(earlier.pid)) "
                 + "\(what) \(overlap) s after the run on \(later.host) (boot \(later.boot), pid \(later.pid)) "
                 + "had begun to write at \(Double(later.firstIssued) / 1e9) s"

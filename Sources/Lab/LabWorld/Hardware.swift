@@ -71,22 +71,22 @@ package final class Hardware: FuseFiles {
 
     // FUSE requests.
 
-    /// The two files and their folder.
+    /// The two files and their directory.
     package func node(_ number: UInt64) -> FuseNode? {
         switch number {
-        case Number.root: FuseNode(number: number, name: "", isFolder: true, permissions: 0o755)
+        case Number.root: FuseNode(number: number, name: "", isDirectory: true, permissions: 0o755)
         case Number.watchdog: FuseNode(number: number, name: "watchdog")
         case Number.sysrq: FuseNode(number: number, name: "sysrq", permissions: 0o200)
         default: nil
         }
     }
 
-    package func children(of folder: UInt64) -> [FuseNode] {
-        folder == Number.root ? [Number.watchdog, Number.sysrq].compactMap { node($0) } : []
+    package func children(of directory: UInt64) -> [FuseNode] {
+        directory == Number.root ? [Number.watchdog, Number.sysrq].compactMap { node($0) } : []
     }
 
     /// Files cannot be created here.
-    package func create(_ name: String, in folder: UInt64) -> FuseNode? { nil }
+    package func create(_ name: String, in directory: UInt64) -> FuseNode? { nil }
 
     /// Opening the watchdog arms it.
     package func open(_ number: UInt64) -> Int32 {

@@ -22,11 +22,11 @@ package struct HostService: Codable, Sendable, Equatable {
 /// The supervisor writes them. The launcher and the host's first process read them.
 package struct HostBoot: Codable, Sendable, Equatable {
     package var host: String
-    /// The host's folder.
-    package var folder: String
-    /// For a clone, the original's folder, over which the clone's folder is mounted.
+    /// The host's directory.
+    package var directory: String
+    /// For a clone, the original's directory, over which the clone's directory is mounted.
     package var standsFor: String?
-    /// Further folders that the host sees, by the place where it sees them.
+    /// Further directories that the host sees, by the place where it sees them.
     package var mounts: [String: String]?
     package var networkNamespace: String
     /// The machine's /proc/self/ns/pid.

@@ -9,10 +9,10 @@ package struct HostInit {
     private var running: [Int32: HostService] = [:]
     private var due: [(at: Int64, service: HostService)] = []
 
-    /// Boots the host of this folder; returns when it is asked to stop.
-    package static func run(folder: String) throws(LabError) {
-        guard let text = FileTree.text(folder + "/boot.json") else {
-            throw LabError("no \(folder)/boot.json")
+    /// Boots the host of this directory; returns when it is asked to stop.
+    package static func run(directory: String) throws(LabError) {
+        guard let text = FileTree.text(directory + "/boot.json") else {
+            throw LabError("no \(directory)/boot.json")
         }
         var host = HostInit(boot: try LabJSON.decode(HostBoot.self, from: text))
         try host.fenceIn()
@@ -39,7 +39,7 @@ package struct HostInit {
         }
         // The real /proc/sysrq-trigger works in any namespace, so mount the lab's file over it.
         if FileTree.exists("/proc/sysrq-trigger") {
-            try Namespaces.bind(boot.folder + "/dev/sysrq", over: "/proc/sysrq-trigger")
+            try Namespaces.bind(boot.directory + "/dev/sysrq", over: "/proc/sysrq-trigger")
         }
         for name in FileTree.names(in: "/dev") where name.hasPrefix("watchdog") {
             try Namespaces.bind("/dev/null", over: "/dev/" + name)
@@ -91,11 +91,11 @@ package struct HostInit {
             "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8",
             // A crashing program must not spend time on a backtrace while the watchdog runs.
             "SWIFT_BACKTRACE=enable=no",
-            "HOLDFAST_LAB_HOST=\(boot.host)", "HOLDFAST_LAB_SELF=\(boot.folder)",
-            "LD_PRELOAD=\(boot.clockLibrary)", "HOLDFAST_LAB_CLOCK=\(boot.folder)/clock",
+            "HOLDFAST_LAB_HOST=\(boot.host)", "HOLDFAST_LAB_SELF=\(boot.directory)",
+            "LD_PRELOAD=\(boot.clockLibrary)", "HOLDFAST_LAB_CLOCK=\(boot.directory)/clock",
         ]
         let log = try LabDescriptor(
-            path: boot.folder + "/log/\(service.name).log",
+            path: boot.directory + "/log/\(service.name).log",
             flags: OpenFlags.appendToLog
         )
         return try Processes.start(start, output: log, errors: log)

@@ -38,8 +38,8 @@ struct HostStop: Sendable {
 
     /// The processes of the host.
     var processes: [Int32] {
-        (cgroup.map { FileTree.folders(below: $0) } ?? []).flatMap { folder in
-            FileTree.text(folder + "/cgroup.procs")?.split(separator: "\n").compactMap { Int32($0) } ?? []
+        (cgroup.map { FileTree.directories(below: $0) } ?? []).flatMap { directory in
+            FileTree.text(directory + "/cgroup.procs")?.split(separator: "\n").compactMap { Int32($0) } ?? []
         }
     }
 }

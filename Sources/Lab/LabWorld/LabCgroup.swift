@@ -2,8 +2,8 @@ import LabPlatform
 
 /// Where the cgroups of labs are.
 enum LabCgroup {
-    /// The cgroup v2 folder of the lab with this id.
-    static func folder(id: String) throws(LabError) -> String {
+    /// The cgroup v2 directory of the lab with this id.
+    static func directory(id: String) throws(LabError) -> String {
         try root() + "/holdfast-lab-\(id)"
     }
 
@@ -19,7 +19,7 @@ enum LabCgroup {
             )
         }
         guard FileTree.exists("\(mount[1])/cgroup.procs") else {
-            throw LabError("\(mount[1]) is not a cgroup v2 folder")
+            throw LabError("\(mount[1]) is not a cgroup v2 directory")
         }
         return String(mount[1])
     }

@@ -5,7 +5,7 @@ import LabPlatform
 ///
 /// The cleanup is safe to repeat.
 package enum LabCleanup {
-    /// Removes a plan's mounts, namespaces and cgroups, but not its folder.
+    /// Removes a plan's mounts, namespaces and cgroups, but not its directory.
     static func remove(_ plan: LabPlan) {
         if let cgroup = plan.cgroup { removeGroup(cgroup) }
         LoopDevices.detach(below: plan.directory)
@@ -14,8 +14,9 @@ package enum LabCleanup {
         FileTree.remove(LabPaths(root: plan.directory).control)
     }
 
-    /// Kills every process of a lab and removes the lab, including its folder unless `keepsFolder` is set.
-    package static func sweep(directory: String, keepsFolder: Bool) {
+    /// Kills every process of a lab and removes the lab, including its directory unless `keepsDirectory` is
+    /// set.
+    package static func sweep(directory: String, keepsDirectory: Bool) {
         if let plan = (try? LabPlan.load(directory: directory)) ?? usualPlan(of: directory) {
             if let cgroup = plan.cgroup {
                 FileTree.poke(cgroup + "/cgroup.kill", "1")
@@ -26,16 +27,16 @@ package enum LabCleanup {
             endMarked(directory: directory)
             remove(plan)
         }
-        if !keepsFolder { FileTree.removeAll(directory) }
+        if !keepsDirectory { FileTree.removeAll(directory) }
     }
 
-    /// Reconstructs the plan of a lab whose folder is gone; nil if this is not a default lab folder.
+    /// Reconstructs the plan of a lab whose directory is gone; nil if this is not a default lab directory.
     private static func usualPlan(of directory: String) -> LabPlan? {
         guard let id = directory.split(separator: "/").last.map(String.init), Processes.isRoot,
             directory == LabPlan.usualDirectory(id: id)
         else { return nil }
         var plan = LabPlan(id: id, binaries: "")
-        plan.cgroup = try? LabCgroup.folder(id: id)
+        plan.cgroup = try? LabCgroup.directory(id: id)
         return plan
     }
 
@@ -46,7 +47,7 @@ package enum LabCleanup {
     /// Removes the cgroup and its descendants.
     private static func removeGroup(_ cgroup: String) {
         guard FileTree.exists(cgroup) else { return }
-        for folder in FileTree.folders(below: cgroup) { FileTree.removeFolder(folder) }
+        for directory in FileTree.directories(below: cgroup) { FileTree.removeDirectory(directory) }
     }
 
     private static func detachMounts(below directory: String) {
@@ -60,7 +61,7 @@ package enum LabCleanup {
         }
     }
 
-    /// Kills the processes that name the lab's folder in their arguments.
+    /// Kills the processes that name the lab's directory in their arguments.
     ///
     /// The supervisor is in none of its cgroups.
     private static func endMarked(directory: String) {

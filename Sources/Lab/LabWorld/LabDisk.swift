@@ -208,9 +208,9 @@ package final class LabDisk: FuseFiles {
 
     package func node(_ number: UInt64) -> FuseNode? {
         switch number {
-        case Number.root: return FuseNode(number: number, name: "", isFolder: true, permissions: 0o755)
+        case Number.root: return FuseNode(number: number, name: "", isDirectory: true, permissions: 0o755)
         case Number.guests:
-            return FuseNode(number: number, name: "guests", isFolder: true, permissions: 0o755)
+            return FuseNode(number: number, name: "guests", isDirectory: true, permissions: 0o755)
         case Number.statefile:
             return FuseNode(number: number, name: "statefile", size: backing(number)?.size ?? 0)
         default:
@@ -219,8 +219,8 @@ package final class LabDisk: FuseFiles {
         }
     }
 
-    package func children(of folder: UInt64) -> [FuseNode] {
-        switch folder {
+    package func children(of directory: UInt64) -> [FuseNode] {
+        switch directory {
         case Number.root: [Number.statefile, Number.guests].compactMap { node($0) }
         case Number.guests: diskNodes()
         default: []
@@ -228,7 +228,7 @@ package final class LabDisk: FuseFiles {
     }
 
     /// Disks are made by the lab, not by hosts.
-    package func create(_ name: String, in folder: UInt64) -> FuseNode? { nil }
+    package func create(_ name: String, in directory: UInt64) -> FuseNode? { nil }
 
     /// Opening needs no request to the disk, as with a block device.
     package func open(_ number: UInt64) -> Int32 { backing(number) == nil ? ENOENT : 0 }

@@ -54,13 +54,13 @@ package enum LabFault: Codable, Equatable, Sendable {
     case heal
 
     /// The description for logs.
-    package var sentence: String {
+    package var message: String {
         func names(_ hosts: [Int]) -> String { hosts.map { "lab\($0)" }.joined(separator: ", ") }
         return switch self {
         case .powerOff(let hosts): "power plug of \(names(hosts)) pulled"
         case .stallingDeath(let host, let stalls):
             "power plug of lab\(host) pulled, which stalls the storage of "
-                + stalls.map(\.sentence).joined(separator: ", ")
+                + stalls.map(\.message).joined(separator: ", ")
         case .powerOn(let hosts): "power of \(names(hosts)) restored"
         case .reset(let hosts): "reset button of \(names(hosts)) pressed"
         case .cutStorage(let hosts, let failing):
@@ -92,8 +92,8 @@ package enum LabFault: Codable, Equatable, Sendable {
         case .driftClock(let hosts, 0): "clock of \(names(hosts)) runs at the correct rate"
         case .driftClock(let hosts, let rate):
             "clock of \(names(hosts)) runs \(abs(rate)) ppm too \(rate > 0 ? "fast" : "slow")"
-        case .breakServer(let fault): fault.sentence
-        case .mendServer(let fault?): fault.mendedSentence
+        case .breakServer(let fault): fault.message
+        case .mendServer(let fault?): fault.mendedMessage
         case .mendServer(nil): "the statefile's server is repaired"
         case .heal: "all faults repaired, every host powered on"
         }
@@ -109,7 +109,7 @@ package struct LabStall: Codable, Equatable, Sendable {
     /// How far apart the hosts' stalls usually begin and end, in milliseconds.
     package static let usualUneven = 5000
 
-    var sentence: String { "lab\(host) from \(from) to \(until) ms" }
+    var message: String { "lab\(host) from \(from) to \(until) ms" }
 }
 
 extension LabPlan {
@@ -159,7 +159,7 @@ package struct LabReply: Codable, Sendable {
 /// The state of a lab.
 package struct LabStatus: Codable, Sendable {
     package var id: String
-    /// The lab's folder.
+    /// The lab's directory.
     package var directory: String
     package var hosts: [LabHostStatus]
     /// What is wrong with the networks.
@@ -177,10 +177,10 @@ package struct LabHostStatus: Codable, Sendable {
     package var name: String
     /// `on`, `off` or `booting`.
     package var power: String
-    /// The boot id of its present or last life.
+    /// The boot id of its present or last incarnation.
     package var boot: String
     package var bootCount: Int
-    /// What ended the host's last life: `power-off`, `watchdog`, `sysrq`, ...
+    /// What ended the host's last incarnation: `power-off`, `watchdog`, `sysrq`, ...
     package var lastEnd: String?
     /// The lab time of `lastEnd`.
     package var lastEndAt: Int64?
@@ -198,12 +198,12 @@ package struct LabIncident: Codable, Sendable {
     /// `fault`, `reset`, `off`, `boot`, `watchdog`, `lab`.
     package var kind: String
     /// What happened.
-    package var sentence: String
+    package var message: String
 
-    package init(at: Int64, host: String, kind: String, sentence: String) {
+    package init(at: Int64, host: String, kind: String, message: String) {
         self.at = at
         self.host = host
         self.kind = kind
-        self.sentence = sentence
+        self.message = message
     }
 }

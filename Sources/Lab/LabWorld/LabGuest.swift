@@ -4,12 +4,12 @@ package import LabPlatform
 package struct LabGuest {
     /// The VM name.
     package let vm: String
-    /// The folder of the host it runs on.
-    package let hostFolder: String
+    /// The directory of the host it runs on.
+    package let hostDirectory: String
 
-    package init(vm: String, hostFolder: String) {
+    package init(vm: String, hostDirectory: String) {
         self.vm = vm
-        self.hostFolder = hostFolder
+        self.hostDirectory = hostDirectory
     }
 
     /// Milliseconds between two records.
@@ -22,7 +22,7 @@ package struct LabGuest {
         let signals = try Signals()
         let host = line("name") ?? "unknown"
         let boot = line("boot_id") ?? "unknown"
-        let path = hostFolder + "/shared/guests/\(vm).disk"
+        let path = hostDirectory + "/shared/guests/\(vm).disk"
         let disk = try GuestDisk(path: path)
         var counter = try lastCounter(disk, path: path) + 1
         let run = String(UInt64.random(in: 1...UInt64.max), radix: 16)
@@ -46,7 +46,7 @@ package struct LabGuest {
     }
 
     private func line(_ file: String) -> String? {
-        FileTree.text(hostFolder + "/" + file)?.split(separator: "\n").first.map(String.init)
+        FileTree.text(hostDirectory + "/" + file)?.split(separator: "\n").first.map(String.init)
     }
 
     private func lastCounter(_ disk: GuestDisk, path: String) throws(LabError) -> UInt64 {

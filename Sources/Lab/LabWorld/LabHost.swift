@@ -22,7 +22,7 @@ final class LabHost {
     /// The state of its storage path while it is on.
     var storage = DiskPath.healthy
     var isFrozen = false
-    /// For a clone, the original's folder, over which the clone's folder is mounted.
+    /// For a clone, the original's directory, over which the clone's directory is mounted.
     var standsFor: String?
 
     init(index: Int, name: String, plan: LabPlan, hardware: BenchProcess, disk: BenchProcess) {

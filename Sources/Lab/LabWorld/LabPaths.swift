@@ -1,6 +1,6 @@
 /// The file paths of a lab.
 package struct LabPaths: Sendable {
-    /// The lab's folder.
+    /// The lab's directory.
     package let root: String
 
     package init(root: String) {
@@ -14,20 +14,20 @@ package struct LabPaths: Sendable {
     package var incidents: String { root + "/incidents.log" }
     /// The supervisor's output.
     package var supervisorLog: String { root + "/supervisor.log" }
-    /// The folder of the backing files that all hosts share.
+    /// The directory of the backing files that all hosts share.
     package var disks: String { root + "/disks" }
     /// The statefile's backing file.
     package var statefileBacking: String { disks + "/statefile" }
     /// The backing files of the guests' disks.
     package var guestDisks: String { disks + "/guests" }
-    /// The folder where each host's disk service logs guest writes.
+    /// The directory where each host's disk service logs guest writes.
     package var writeLogs: String { root + "/writes" }
     package func writeLog(_ host: String) -> String { writeLogs + "/\(host).log" }
 
     /// The file system of the statefile's real server, if there is one.
     package var serverDisk: String { disks + "/server" }
-    /// The folder on `serverDisk` that is exported.
-    package var serverFolder: String { serverDisk + "/statefile" }
+    /// The directory on `serverDisk` that is exported.
+    package var serverDirectory: String { serverDisk + "/statefile" }
     /// What the server prints.
     package var serverLog: String { root + "/server.log" }
     /// The CHAP secrets with which the hosts log in to the server.
@@ -41,7 +41,7 @@ package struct LabPaths: Sendable {
 
 /// The file paths of one host.
 package struct HostPaths: Sendable {
-    /// The host's folder.
+    /// The host's directory.
     package let root: String
     package let lab: LabPaths
 
@@ -71,7 +71,7 @@ package struct HostPaths: Sendable {
     package var clock: String { root + "/clock" }
     /// Kept across boots.
     package var state: String { root + "/state" }
-    /// libvirt's folders of /etc, /var/lib and /var/log.
+    /// libvirt's directories of /etc, /var/lib and /var/log.
     var libvirt: String { root + "/libvirt" }
     /// Emptied by each boot; holds the control sockets.
     package var run: String { root + "/run" }

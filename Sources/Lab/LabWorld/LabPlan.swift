@@ -25,7 +25,7 @@ package struct GuestPlan: Codable, Equatable, Sendable {
     ]
 }
 
-/// The settings of a lab, stored in its folder as `lab.json`.
+/// The settings of a lab, stored in its directory as `lab.json`.
 package struct LabPlan: Codable, Equatable, Sendable {
     /// The lab's unique name on this machine: 1 to 12 lower-case letters and digits.
     package var id: String
@@ -37,11 +37,11 @@ package struct LabPlan: Codable, Equatable, Sendable {
     package var lateWriteMilliseconds = 0
     /// The guests are emulated PCs: their records have no time, and they migrate while they run.
     package var guestsAreEmulated = false
-    /// The folder with holdfastd, holdfast-manager, holdfast and the lab's own programs.
+    /// The directory with holdfastd, holdfast-manager, holdfast and the lab's own programs.
     package var binaries: String
-    /// The lab's folder.
+    /// The lab's directory.
     package var directory: String
-    /// The cgroup v2 folder of the lab; nil in unit tests, which boot no host.
+    /// The cgroup v2 directory of the lab; nil in unit tests, which boot no host.
     package var cgroup: String?
     package var guests = GuestPlan.usual
 
@@ -58,7 +58,7 @@ package struct LabPlan: Codable, Equatable, Sendable {
         self.directory = directory ?? LabPlan.usualDirectory(id: id)
     }
 
-    /// The default folder of a lab.
+    /// The default directory of a lab.
     ///
     /// The path is short because socket paths have a length limit.
     package static func usualDirectory(id: String) -> String {
@@ -98,7 +98,7 @@ package struct LabPlan: Codable, Equatable, Sendable {
         }
     }
 
-    /// Reads the plan of the lab in this folder.
+    /// Reads the plan of the lab in this directory.
     package static func load(directory: String) throws(LabError) -> LabPlan {
         guard let text = FileTree.text(directory + "/lab.json") else {
             throw LabError("there is no lab in \(directory); 'holdfast-lab up' makes one")

@@ -6,7 +6,7 @@ package final class LabSession {
     package let paths: LabPaths
     private let connection: LineConnection
 
-    /// Connects to the lab that runs in this folder.
+    /// Connects to the lab that runs in this directory.
     package init(directory: String) throws(LabError) {
         plan = try LabPlan.load(directory: directory)
         paths = LabPaths(root: directory)
@@ -40,12 +40,12 @@ package final class LabSession {
         return status
     }
 
-    /// Stops the lab in a folder, even if its supervisor is dead.
-    package static func down(directory: String, keepsFolder: Bool) {
+    /// Stops the lab in a directory, even if its supervisor is dead.
+    package static func down(directory: String, keepsDirectory: Bool) {
         if let session = try? LabSession(directory: directory), (try? session.ask(.down)) != nil {
             for _ in 0..<500 where FileTree.exists(session.paths.control) { LabPoller.wait(for: 10) }
         }
-        LabCleanup.sweep(directory: directory, keepsFolder: keepsFolder)
+        LabCleanup.sweep(directory: directory, keepsDirectory: keepsDirectory)
     }
 
     /// Builds and starts a lab, whose hosts are in no pool yet.
@@ -59,13 +59,13 @@ package final class LabSession {
                     + "\(plan.id)'"
             )
         }
-        down(directory: plan.directory, keepsFolder: false)
-        plan.cgroup = try LabCgroup.folder(id: plan.id)
-        try LabFolder.make(plan)
+        down(directory: plan.directory, keepsDirectory: false)
+        plan.cgroup = try LabCgroup.directory(id: plan.id)
+        try LabDirectory.make(plan)
         do {
             try LabCeph(plan)?.format()
         } catch {
-            down(directory: plan.directory, keepsFolder: false)
+            down(directory: plan.directory, keepsDirectory: false)
             throw error
         }
         let paths = LabPaths(root: plan.directory)
@@ -89,7 +89,7 @@ package final class LabSession {
             LabPoller.wait(for: 20)
         }
         let words = FileTree.text(paths.supervisorLog) ?? "its log is missing"
-        down(directory: plan.directory, keepsFolder: true)
+        down(directory: plan.directory, keepsDirectory: true)
         throw LabError("the lab did not come up:\n\(words)")
     }
 

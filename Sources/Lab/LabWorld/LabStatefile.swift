@@ -6,7 +6,7 @@ package enum LabStatefile: String, Codable, Sendable, CaseIterable {
     case block
     /// A logical unit of a real tgtd with two portals, behind real cables.
     case iscsi
-    /// A folder of a real nfs-ganesha, behind real cables.
+    /// A directory of a real nfs-ganesha, behind real cables.
     case nfs
     /// In RADOS, on the lab's Ceph cluster.
     case ceph
@@ -44,7 +44,7 @@ package enum ServerFault: String, Codable, Sendable, CaseIterable {
     case full
 
     /// The message for the start of the fault.
-    package var sentence: String {
+    package var message: String {
         switch self {
         case .stopped: "the statefile's server is paused"
         case .killed: "the statefile's server was killed"
@@ -57,7 +57,7 @@ package enum ServerFault: String, Codable, Sendable, CaseIterable {
     }
 
     /// The message for the repair.
-    package var mendedSentence: String {
+    package var mendedMessage: String {
         switch self {
         case .stopped: "the statefile's server resumes"
         case .killed: "the statefile's server is restarted"

@@ -19,7 +19,7 @@ enum LoopDevices {
         }
     }
 
-    /// Detaches every device whose file is below a folder.
+    /// Detaches every device whose file is below a directory.
     static func detach(below directory: String) {
         guard let losetup = try? Topology.tool("losetup", package: "mount"),
             let list = try? Processes.run(losetup, ["--list", "--noheadings", "--output", "NAME,BACK-FILE"])

@@ -95,7 +95,7 @@ package struct NetworkFaults: Equatable, Codable, Sendable {
     }
 
     /// A description of each fault.
-    package var sentences: [String] {
+    package var messages: [String] {
         pulled.sorted().map { "cable \($0) pulled" } + silent.sorted().map { "port \($0) silent" }
             + loss.sorted { $0.key < $1.key }.map { "port \($0.key) loses \($0.value) %" }
             + oneWay.sorted().map { "all traffic is dropped from lab\($0.from) to lab\($0.to)" }

@@ -26,8 +26,8 @@ struct StatefilePlace {
             return "iscsi://\(StatefilePlace.user)@\(portals)/\(StatefilePlace.target(plan))/1"
         case .nfs:
             // With both ports given, the client needs no portmapper.
-            let folder = paths.lab.serverFolder
-            return "nfs://\(storage.portal(1))\(folder)?nfsport=\(StorageServer.nfsPort)"
+            let directory = paths.lab.serverDirectory
+            return "nfs://\(storage.portal(1))\(directory)?nfsport=\(StorageServer.nfsPort)"
                 + "&mountport=\(StorageServer.mountPort)"
         }
     }

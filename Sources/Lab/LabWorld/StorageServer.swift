@@ -41,7 +41,7 @@ final class StorageServer {
             FileTree.exists("/usr/lib/\($0)/ganesha/libfsalvfs.so")
         }
         guard statefile != .nfs || canExport else {
-            throw LabError("nfs-ganesha cannot export a folder here: 'apt-get install nfs-ganesha-vfs'")
+            throw LabError("nfs-ganesha cannot export a directory here: 'apt-get install nfs-ganesha-vfs'")
         }
     }
 
@@ -52,9 +52,9 @@ final class StorageServer {
         self.topology = topology
         storage = StorageNetwork(plan: topology.plan)
         try mountDisk()
-        try FileTree.makeFolder(paths.serverFolder)
+        try FileTree.makeDirectory(paths.serverDirectory)
         // A destination for moving the statefile.
-        try FileTree.makeFolder(paths.serverFolder + "/second")
+        try FileTree.makeDirectory(paths.serverDirectory + "/second")
         try topology.buildServer(storage)
         try start()
     }
@@ -65,7 +65,7 @@ final class StorageServer {
     private func mountDisk() throws(LabError) {
         let mount = try Topology.tool("mount", package: "mount")
         let memory = paths.serverDisk + (plan.statefile == .nfs ? "-image" : "")
-        for folder in [paths.serverDisk, memory] { try FileTree.makeFolder(folder) }
+        for directory in [paths.serverDisk, memory] { try FileTree.makeDirectory(directory) }
         let size = StorageServer.diskBytes * (plan.statefile == .nfs ? 1 : 4)
         try Processes.run(mount, ["-t", "tmpfs", "-o", "size=\(size)", "holdfast-lab-server", memory])
         guard plan.statefile == .nfs else { return }
@@ -154,7 +154,7 @@ final class StorageServer {
         switch plan.statefile {
         case .file, .block, .ceph: preconditionFailure("a server serves iSCSI or NFS")
         case .iscsi: try startTarget()
-        case .nfs: try startFolder()
+        case .nfs: try startDirectory()
         }
     }
 
@@ -193,7 +193,7 @@ final class StorageServer {
     ///
     /// The LUN is created before logins are allowed.
     private func startTarget() throws(LabError) {
-        // tgtd's control socket is in a folder of its own, so that several labs have one each.
+        // tgtd's control socket is in a directory of its own, so that several labs have one each.
         let pid = try run(
             "tgtd -f -C 0 --iscsi portal=0.0.0.0:3260",
             after: "mkdir -p /var/run/tgtd; mount -t tmpfs tgtd /var/run/tgtd"
@@ -251,7 +251,7 @@ final class StorageServer {
     // MARK: NFS
 
     /// Starts nfs-ganesha with a private portmapper, which no client uses.
-    private func startFolder() throws(LabError) {
+    private func startDirectory() throws(LabError) {
         if portmapper == nil {
             let pid = try run("rpcbind -f", after: "mount -t tmpfs portmapper /run")
             guard try wait(for: pid, until: { StorageServer.listens(pid, StorageServer.portmapperPort) })
@@ -275,7 +275,8 @@ final class StorageServer {
 
     private var ganeshaText: String {
         let export = """
-            EXPORT { Export_Id = 1; Path = \(paths.serverFolder); Pseudo = /statefile; Protocols = 3; Transports = TCP;
+            EXPORT { Export_Id = 1; Path = \(paths.serverDirectory); Pseudo = /statefile; Protocols = 3;
+                Transports = TCP;
               Access_Type = RW; Squash = None; SecType = sys; FSAL { Name = VFS; } }
             """
         // Without the flusher option, nfs-ganesha 6 ends at once where it lacks CAP_SYS_RESOURCE.

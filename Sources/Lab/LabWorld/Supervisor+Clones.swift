@@ -38,8 +38,8 @@ extension Supervisor {
     private func makeClone(of original: LabHost) throws(LabError) -> LabHost {
         let name = LabClone.name(of: original.name)
         let host = paths.host(name)
-        for folder in [host.devices, host.shared, host.state, host.run, host.logs] {
-            try FileTree.makeFolder(folder)
+        for directory in [host.devices, host.shared, host.state, host.run, host.logs] {
+            try FileTree.makeDirectory(directory)
         }
         try FileTree.write(name + "\n", to: host.root + "/name")
         try SkewedClock.drift(host.clock, partsPerMillion: 0)
@@ -57,9 +57,9 @@ extension Supervisor {
         var error = ""
         // Retry, because a file that is replaced while it is copied fails the copy.
         for _ in 0..<5 {
-            for folder in [clone.paths.state, clone.paths.libvirt] { FileTree.removeAll(folder) }
-            let folders = [original.paths.state, original.paths.libvirt].filter(FileTree.exists)
-            let copy = ProgramStart("/bin/cp", ["-a"] + folders + [clone.paths.root])
+            for directory in [clone.paths.state, clone.paths.libvirt] { FileTree.removeAll(directory) }
+            let directories = [original.paths.state, original.paths.libvirt].filter(FileTree.exists)
+            let copy = ProgramStart("/bin/cp", ["-a"] + directories + [clone.paths.root])
             let (end, output) = try Processes.outcome(copy)
             if end == .exited(0) { return }
             error = output

@@ -7,7 +7,7 @@ extension Supervisor {
     /// Known obstacles are checked before anything changes.
     func apply(_ fault: LabFault) throws(LabError) {
         if let objection = objection(to: fault) { throw LabError(objection) }
-        logIncident("", "fault", fault.sentence)
+        logIncident("", "fault", fault.message)
         switch fault {
         case .powerOff(let list):
             for host in chosen(list) { hostEnded(host, cause: "power-off", staysOff: true) }

@@ -25,8 +25,8 @@ extension Supervisor {
             try FileTree.write(UUID().uuidString + "\n", to: host.paths.hardwareId)
         }
         FileTree.removeAll(host.paths.run)
-        for folder in [host.paths.run, host.paths.run + "/guests", host.paths.state, host.paths.logs] {
-            try FileTree.makeFolder(folder, mode: 0o700)
+        for directory in [host.paths.run, host.paths.run + "/guests", host.paths.state, host.paths.logs] {
+            try FileTree.makeDirectory(directory, mode: 0o700)
         }
         if plan.xapiStandIn == nil { try libvirt(of: host).prepare(plan, boot: host.boot) }
         try topology.connect(host.index, faults: network)
@@ -35,7 +35,7 @@ extension Supervisor {
         _ = host.hardware.command(host.lastEnd == "watchdog" ? "power-cycle watchdog" : "power-cycle")
         let boot = HostBoot(
             host: host.name,
-            folder: host.paths.root,
+            directory: host.paths.root,
             standsFor: host.standsFor,
             mounts: LabCeph(plan)?.mounts(host: host.index),
             networkNamespace: topology.plan.namespace(host.index),
@@ -103,8 +103,8 @@ extension Supervisor {
         topology.disconnect(host.index)
         if let cgroup = plan.cgroup {
             // Remove the guests' cgroups, as a real reset would.
-            for folder in FileTree.folders(below: "\(cgroup)/\(host.name)/guests").dropLast() {
-                FileTree.removeFolder(folder)
+            for directory in FileTree.directories(below: "\(cgroup)/\(host.name)/guests").dropLast() {
+                FileTree.removeDirectory(directory)
             }
         }
         host.isFrozen = false

@@ -30,7 +30,7 @@ package final class Supervisor {
     private let signals: Signals
     private var isEnding = false
 
-    /// Runs the lab in this folder until it is asked to stop.
+    /// Runs the lab in this directory until it is asked to stop.
     package static func run(directory: String) throws(LabError) {
         let plan = try LabPlan.load(directory: directory)
         let supervisor = try Supervisor(plan: plan)
@@ -55,13 +55,13 @@ package final class Supervisor {
     }
 
     /// Appends to the incident log.
-    func logIncident(_ host: String, _ kind: String, _ sentence: String, at: Int64? = nil) {
-        let incident = LabIncident(at: at ?? LabClock.now, host: host, kind: kind, sentence: sentence)
+    func logIncident(_ host: String, _ kind: String, _ message: String, at: Int64? = nil) {
+        let incident = LabIncident(at: at ?? LabClock.now, host: host, kind: kind, message: message)
         incidents.write(text: LabJSON.line(incident) + "\n")
     }
 
     private func build() throws(LabError) {
-        if let cgroup = plan.cgroup { try FileTree.makeFolder(cgroup + "/bench") }
+        if let cgroup = plan.cgroup { try FileTree.makeDirectory(cgroup + "/bench") }
         try topology.buildSwitch()
         array = try startBench("disk", of: LabDisk.array)
         for index in 1...plan.hostCount {
@@ -73,7 +73,7 @@ package final class Supervisor {
 
     /// Starts a host's bench processes: its hardware and its disk service.
     func makeHost(_ index: Int, name: String) throws(LabError) -> LabHost {
-        if let cgroup = plan.cgroup { try FileTree.makeFolder("\(cgroup)/\(name)/guests") }
+        if let cgroup = plan.cgroup { try FileTree.makeDirectory("\(cgroup)/\(name)/guests") }
         let (hardware, disk) = (try startBench("hardware", of: name), try startBench("disk", of: name))
         return LabHost(index: index, name: name, plan: plan, hardware: hardware, disk: disk)
     }
@@ -175,7 +175,7 @@ package final class Supervisor {
             case .fault(let fault):
                 let at = LabClock.now
                 try apply(fault)
-                return LabReply(ok: true, message: fault.sentence, at: at)
+                return LabReply(ok: true, message: fault.message, at: at)
             case .down:
                 isEnding = true
                 return LabReply(ok: true, message: "the lab ends", at: LabClock.now)
@@ -190,8 +190,8 @@ package final class Supervisor {
             id: plan.id,
             directory: plan.directory,
             hosts: hosts.map(\.status) + clones.filter { $0.power != .off }.map(\.status),
-            networkFaults: network.sentences,
-            serverFaults: server?.faults.map(\.sentence).sorted() ?? [],
+            networkFaults: network.messages,
+            serverFaults: server?.faults.map(\.message).sorted() ?? [],
             broken: broken
         )
     }

@@ -14,9 +14,9 @@ struct Topology {
     }
 
     static func tool(_ name: String, package: String) throws(LabError) -> String {
-        for folder in ["/usr/sbin", "/sbin", "/usr/bin", "/bin"]
-        where FileTree.isExecutable("\(folder)/\(name)") {
-            return "\(folder)/\(name)"
+        for directory in ["/usr/sbin", "/sbin", "/usr/bin", "/bin"]
+        where FileTree.isExecutable("\(directory)/\(name)") {
+            return "\(directory)/\(name)"
         }
         throw LabError("\(name) is not installed: the lab needs it; 'apt-get install \(package)'")
     }
@@ -39,7 +39,7 @@ struct Topology {
         try batch(plan.namespace(host), plan.hostBatch(host))
     }
 
-    /// Removes a host's cables and namespace, and with them every socket and packet of its last life.
+    /// Removes a host's cables and namespace, and with them every socket and packet of its last incarnation.
     func disconnect(_ host: Int) {
         for link in LabLink.allCases {
             _ = try? Processes.run(ip, ["-n", plan.switchNamespace, "link", "del", link.port(host)])

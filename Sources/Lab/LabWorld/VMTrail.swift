@@ -138,8 +138,8 @@ struct VMTrail: Sendable {
         }
     }
 
-    private func finding(_ kind: CheckFinding.Kind, _ sentence: String) -> CheckFinding {
-        CheckFinding(kind: kind, vm: vm, sentence: "\(vm): \(sentence)")
+    private func finding(_ kind: CheckFinding.Kind, _ message: String) -> CheckFinding {
+        CheckFinding(kind: kind, vm: vm, message: "\(vm): \(message)")
     }
 
     // MARK: Names

@@ -10,7 +10,7 @@ package final class WriteLogTail {
     /// The most that one call reads from each log.
     private static let pieceBytes = 1 << 20
 
-    /// Follows the logs of the lab in this folder, from their beginning.
+    /// Follows the logs of the lab in this directory, from their beginning.
     package init(directory: String) {
         paths = LabPaths(root: directory)
     }

@@ -13,10 +13,10 @@ struct GuestMain {
                         + "the manager"
                 )
             }
-            guard let folder = words.dropFirst().first ?? Processes.variable("HOLDFAST_LAB_SELF") else {
-                throw LabError("the host's folder is missing: pass it, or set HOLDFAST_LAB_SELF")
+            guard let directory = words.dropFirst().first ?? Processes.variable("HOLDFAST_LAB_SELF") else {
+                throw LabError("the host's directory is missing: pass it, or set HOLDFAST_LAB_SELF")
             }
-            try LabGuest(vm: vm, hostFolder: folder).run()
+            try LabGuest(vm: vm, hostDirectory: directory).run()
         } catch {
             LabDescriptor(duplicating: 2).write(text: "holdfast-lab-guest: \(error)\n")
             Processes.exit(1)

@@ -19,8 +19,8 @@ struct HostMain {
         case ("supervise", 2): try Supervisor.run(directory: words[1])
         case ("hardware", 3): try Hardware.run(directory: words[1], host: words[2])
         case ("disk", 3): try LabDisk.run(directory: words[1], host: words[2])
-        case ("launch", 2): return try HostLaunch.run(folder: words[1])
-        case ("init", 2): try HostInit.run(folder: words[1])
+        case ("launch", 2): return try HostLaunch.run(directory: words[1])
+        case ("init", 2): try HostInit.run(directory: words[1])
         case ("clock", 1): LabDescriptor(duplicating: 1).write(text: "\(LabClock.now)\n")
         default:
             throw LabError(

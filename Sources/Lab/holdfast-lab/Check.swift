@@ -16,7 +16,7 @@ struct Check: ParsableCommand {
     @Flag(help: "Print JSON.") var json = false
 
     func run() throws {
-        let report = Checker.report(directory: choice.folder)
+        let report = Checker.report(directory: choice.path)
         if json {
             Terminal.say(LabJSON.pretty(report))
         } else {
@@ -38,7 +38,7 @@ enum CheckText {
             let way = runs.map { "\($0.host) (\($0.writeCount))" }.joined(separator: " -> ")
             return "checker: \(vm): \(way)"
         }
-        lines += report.findings.map { "checker: \($0.kind.rawValue): \($0.sentence)" }
+        lines += report.findings.map { "checker: \($0.kind.rawValue): \($0.message)" }
         if report.unreadableLineCount > 0 {
             lines.append(
                 "checker: \(report.unreadableLineCount) lines of the write logs cannot be read: no verdict"

@@ -8,10 +8,10 @@ struct Down: ParsableCommand {
     )
 
     @OptionGroup var choice: LabChoice
-    @Flag(help: "Keep the lab's folder with its logs and disks.") var keep = false
+    @Flag(help: "Keep the lab's directory with its logs and disks.") var keep = false
 
     func run() throws {
-        LabSession.down(directory: choice.folder, keepsFolder: keep)
-        Terminal.say("lab '\(choice.id)' is down" + (keep ? "; its folder is \(choice.folder)" : ""))
+        LabSession.down(directory: choice.path, keepsDirectory: keep)
+        Terminal.say("lab '\(choice.id)' is down" + (keep ? "; its directory is \(choice.path)" : ""))
     }
 }

@@ -7,12 +7,12 @@ struct LabChoice: ParsableArguments {
     @Option(help: "The lab's name. Each lab on a machine needs its own.")
     var id = "lab"
 
-    @Option(help: "The lab's folder (default: /run/holdfast-lab/ID).")
+    @Option(help: "The lab's directory (default: /run/holdfast-lab/ID).")
     var directory: String?
 
-    var folder: String { directory ?? LabPlan.usualDirectory(id: id) }
+    var path: String { directory ?? LabPlan.usualDirectory(id: id) }
 
-    func session() throws(LabError) -> LabSession { try LabSession(directory: folder) }
+    func session() throws(LabError) -> LabSession { try LabSession(directory: path) }
 }
 
 /// Runs a command's body.

@@ -25,7 +25,7 @@ struct Up: ParsableCommand {
     @Option(help: "Milliseconds after a reset in which in-flight writes may still land; 0 drops them.")
     var lateWrites = 0
 
-    @Option(help: "The folder with the Holdfast programs (default: this program's folder).")
+    @Option(help: "The directory with the Holdfast programs (default: this program's directory).")
     var binaries: String?
 
     @Flag(help: "Run a stand-in for XAPI in place of libvirt. Run this at the top of the source tree.")
@@ -33,16 +33,16 @@ struct Up: ParsableCommand {
 
     private func plan() throws(LabError) -> LabPlan {
         let own = FileTree.link("/proc/self/exe")?.split(separator: "/").dropLast().map { "/" + $0 }.joined()
-        var plan = LabPlan(id: choice.id, binaries: binaries ?? own ?? "", directory: choice.directory)
+        var plan = LabPlan(id: choice.id, binaries: binaries ?? own ?? "", directory: choice.path)
         (plan.hostCount, plan.statefile, plan.guestsAreEmulated) = (hosts, statefile, !xapi)
         (plan.bootDelayMilliseconds, plan.lateWriteMilliseconds) = (bootDelay, lateWrites)
         plan.ceph = ceph ?? (statefile == .ceph ? .hosts : nil)
         guard xapi else { return plan }
-        let standIn = (FileTree.link("/proc/self/cwd") ?? "") + "/Tests/Integration/lab/xapi/dom0.py"
-        guard FileTree.exists(standIn) else {
-            throw LabError("--xapi: \(standIn) does not exist; run this at the top of the source tree")
+        let testVM = (FileTree.link("/proc/self/cwd") ?? "") + "/Tests/Integration/lab/xapi/dom0.py"
+        guard FileTree.exists(testVM) else {
+            throw LabError("--xapi: \(testVM) does not exist; run this at the top of the source tree")
         }
-        plan.xapiStandIn = standIn
+        plan.xapiStandIn = testVM
         return plan
     }
 
@@ -50,7 +50,7 @@ struct Up: ParsableCommand {
         try orExplain { () throws(LabError) in
             try LabSession.up(plan())
             Terminal.say(
-                "lab '\(choice.id)' is up in \(choice.folder); 'holdfast-lab down --id \(choice.id)' ends it"
+                "lab '\(choice.id)' is up in \(choice.path); 'holdfast-lab down --id \(choice.id)' ends it"
             )
         }
     }

@@ -70,8 +70,8 @@ enum CapacityBound {
     /// The memory of a VM's group, and the most hosts that other VMs can close to the group.
     private static func demand(of vm: Int, _ load: PoolLoad) -> (size: Int, closed: Int) {
         guard load.bonds.binds(vm) else { return (load.vms[vm].size, 0) }
-        let mates = load.bonds.mates(of: vm)
-        let closed = mates.flatMap(load.bonds.required).filter { $0.kind != .together }.reduce(0) {
+        let colocatedVMs = load.bonds.colocatedVMs(of: vm)
+        let closed = colocatedVMs.flatMap(load.bonds.required).filter { $0.kind != .together }.reduce(0) {
             sum,
             bond in
             let width = bond.kind == .racksApart ? load.bonds.racks.map(\.count).max() ?? 1 : 1
@@ -80,13 +80,13 @@ enum CapacityBound {
             }
             // To close a host, the others must take so much of its room that too little is left.
             var (others, closed) = (amounts.values.reduce(0, +) - (amounts[vm] ?? 0), 0)
-            let own = mates.reduce(0) { $0 + (amounts[$1] ?? 0) }
+            let own = colocatedVMs.reduce(0) { $0 + (amounts[$1] ?? 0) }
             for room in load.alive.map({ bond.room[$0.row] }).sorted() where room - own < others {
                 (others, closed) = (others - max(0, room - own + 1), closed + 1)
             }
             return sum + closed
         }
-        return (mates.reduce(0) { $0 + load.vms[$1].size }, closed)
+        return (colocatedVMs.reduce(0) { $0 + load.vms[$1].size }, closed)
     }
 
     /// Checks `surelyHolds` for the VMs of one reach.

@@ -115,17 +115,19 @@ package struct FailoverPlanner {
         // Count the memory that later restart groups took as free; even that was too little for this VM.
         let later = vms.filter { vm.rank < $0.rank }
         let names = rules.group(of: vm.name)
-        let mates = vms.filter { $0.name != vm.name && names.contains($0.name) }
+        let colocatedVMs = vms.filter { $0.name != vm.name && names.contains($0.name) }
         func obstacle(_ vm: PlannerVM, _ host: HostIndex) -> HostObstacle? {
             vm.barred[host] ?? rules.conflict(of: vm.name, on: host) { places[$0] ?? [] }
         }
         let refusals = hosts.map { host -> WaitReason.Refusal in
-            let ofMate = mates.lazy.compactMap { mate in
-                obstacle(mate, host.index).map { HostObstacle.refusesColocatedVM(vm: mate.name, cause: $0) }
+            let ofColocated = colocatedVMs.lazy.compactMap { colocated in
+                obstacle(colocated, host.index).map {
+                    HostObstacle.refusesColocatedVM(vm: colocated.name, cause: $0)
+                }
             }
             let reason =
                 obstacle(vm, host.index) ?? rules.separation(of: vm.name, on: host.index) { places[$0] ?? [] }
-                ?? ofMate.first
+                ?? ofColocated.first
             let free = later.filter { placed[$0.name] == host.index }.reduce(host.freeMiB) {
                 $0 + $1.memoryMiB
             }
@@ -133,10 +135,10 @@ package struct FailoverPlanner {
         }
         var missing = UnplacedVM(
             name: vm.name,
-            memoryMiB: mates.reduce(vm.memoryMiB) { $0 + $1.memoryMiB },
+            memoryMiB: colocatedVMs.reduce(vm.memoryMiB) { $0 + $1.memoryMiB },
             refusals: refusals
         )
-        missing.mates = mates.map(\.name)
+        missing.colocatedVMs = colocatedVMs.map(\.name)
         return missing
     }
 }

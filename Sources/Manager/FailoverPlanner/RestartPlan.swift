@@ -9,7 +9,7 @@ package struct UnplacedVM: Hashable, Sendable {
     /// One reason for each host that was looked at.
     package var refusals: [WaitReason.Refusal]
     /// The VMs that must start on one host with this VM; `memoryMiB` includes them.
-    package var mates: [String] = []
+    package var colocatedVMs: [String] = []
 
     package init(name: String, memoryMiB: Int, refusals: [WaitReason.Refusal]) {
         self.name = name
@@ -26,7 +26,7 @@ package struct UnplacedVM: Hashable, Sendable {
             : refusals.filter { $0.obstacle.check != nil } + refusals.filter { $0.obstacle.check == nil }
         return .noHost(
             memoryMiB: memoryMiB,
-            colocated: mates,
+            colocated: colocatedVMs,
             refusals: Array(shown.prefix(8)),
             others: max(0, refusals.count - 8)
         )

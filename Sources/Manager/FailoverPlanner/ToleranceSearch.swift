@@ -92,9 +92,9 @@ struct ToleranceSearch {
             }
         }
         if surelyBreaks(load, failures) { return .breaks }
-        var trial = load
-        let verdict = search(&trial, homeless[...], after: nil, failures: failures)
-        if isFirst, case .holds = verdict { placed = trial }
+        var testFailover = load
+        let verdict = search(&testFailover, homeless[...], after: nil, failures: failures)
+        if isFirst, case .holds = verdict { placed = testFailover }
         return verdict
     }
 

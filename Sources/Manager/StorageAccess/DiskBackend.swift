@@ -183,7 +183,7 @@ package final class StorageProbe: Sendable {
         return Dictionary(
             uniqueKeysWithValues: places.map { place in
                 let isFile = place.hasPrefix("/") && !place.hasPrefix("/dev/")
-                return (place, isFile ? table?.mount(holding: place)?.folder ?? "/" : place)
+                return (place, isFile ? table?.mount(holding: place)?.directory ?? "/" : place)
             }
         )
     }
@@ -195,7 +195,7 @@ package final class StorageProbe: Sendable {
         // A share that is mounted later needs a lane of its own, or its hang would count for other disks.
         let haveMountsChanged = mounts.withLock { known in
             guard now - known.at >= .seconds(10) else { return false }
-            let points = (try? MountTable())?.mounts.map(\.folder) ?? []
+            let points = (try? MountTable())?.mounts.map(\.directory) ?? []
             return exchange(&known, with: (points, now)).points != points
         }
         if wanted.withLock({ exchange(&$0, with: places) }) != places || haveMountsChanged {

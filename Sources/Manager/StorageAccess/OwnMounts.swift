@@ -24,7 +24,7 @@ package enum OwnMounts {
         let leases = leases(in: (try? MountTable.text(of: "/proc/self/mountstats")) ?? "")
         return mounts.map { mount in
             var mount = mount
-            mount.leaseSeconds = leases[mount.folder]
+            mount.leaseSeconds = leases[mount.directory]
             if mount.lockName != nil, let server = SocketAddress(mount.server, defaultPort: mount.port) {
                 mount.ownAddress = server.family == 4 ? server.routeSource?.host : nil
             }
@@ -39,7 +39,7 @@ package enum OwnMounts {
             guard ["nfs", "nfs4"].contains(line.type), let server = options["addr"],
                 let version = options["vers"]
             else { return nil }
-            var mount = NFSMount(folder: line.folder, server: server, version: version)
+            var mount = NFSMount(directory: line.directory, server: server, version: version)
             if let port = options["port"].flatMap({ UInt16($0) }), port != 0 { mount.port = port }
             let isPlain = options["sec"] == "sys" && ["tcp", "tcp6"].contains(options["proto"])
             if ["4.1", "4.2"].contains(version), isPlain, options["xprtsec"] ?? "none" == "none" {
@@ -57,13 +57,13 @@ package enum OwnMounts {
     ///
     /// libmount does not read that file.
     package static func leases(in text: String) -> [String: Int] {
-        var (leases, folder) = ([String: Int](), "")
+        var (leases, directory) = ([String: Int](), "")
         for line in text.split(separator: "\n") {
             if line.hasPrefix("device ") {
-                folder = line.split(separator: " ").dropFirst(4).first.map(unescaped) ?? ""
+                directory = line.split(separator: " ").dropFirst(4).first.map(unescaped) ?? ""
             } else if line.hasPrefix("\tnfsv4:") {
                 let field = line.split(separator: ",").first { $0.hasPrefix("lease_time=") }
-                leases[folder] = field.flatMap { Int($0.dropFirst("lease_time=".count)) }
+                leases[directory] = field.flatMap { Int($0.dropFirst("lease_time=".count)) }
             }
         }
         return leases

@@ -19,7 +19,8 @@ package struct StorageRequests: Sendable {
 
     /// Makes the storage drop a dead host's locks.
     ///
-    /// With NFS the host's next life would be the same client, so `obstacle` is asked before the last step.
+    /// With NFS the host's next incarnation would be the same client, so `obstacle` is asked before the last
+    /// step.
     package func evict(_ client: DiskClient, unless obstacle: () -> String?) throws(DiskError) {
         do {
             switch client {

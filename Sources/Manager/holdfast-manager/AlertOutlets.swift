@@ -30,7 +30,7 @@ final class AlertOutlets: AlertPort, Sendable {
         guard let kind = EventKind(rawValue: event.name), let level = EventLevel(rawValue: event.level) else {
             preconditionFailure("the service loop makes its events from a kind and a level")
         }
-        let record = EventRecord(kind, level, event.sentence, fields: event.fields)
+        let record = EventRecord(kind, level, event.message, fields: event.fields)
         journal.record(record, wallNanoseconds: event.wallMilliseconds * 1_000_000)
     }
 }

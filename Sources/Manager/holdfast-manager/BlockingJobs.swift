@@ -87,11 +87,11 @@ final class BlockingJobs: Sendable {
     private func answer(to call: AgentCall) -> AgentAnswer {
         defer { want(call: call.id, false) }
         do {
-            let folder = settings.agentFolder
-            if let obstacle = call.agent.obstacle(among: settings.fencing.agents, folder: folder) {
+            let directory = settings.agentDirectory
+            if let obstacle = call.agent.obstacle(among: settings.fencing.agents, directory: directory) {
                 return .failed(obstacle)
             }
-            let secrets = try call.agent.readSecrets(folder: folder)
+            let secrets = try call.agent.readSecrets(directory: directory)
             let deadline = BootClock().now() + call.agent.timeout
             func start(_ input: String) throws(SystemError) -> ProgramRun {
                 try ProgramRun(
@@ -142,8 +142,10 @@ final class BlockingJobs: Sendable {
                     path: settings.paths.daemonSocket,
                     timeout: DaemonClient.serviceTimeout
                 )
-                guard let lives = try? daemon.lives() else { return "the daemon does not answer" }
-                let isDue = target.isDue(lives, shared.view.reports, now: BootClock().now())
+                guard let incarnations = try? daemon.incarnations() else {
+                    return "the daemon does not answer"
+                }
+                let isDue = target.isDue(incarnations, shared.view.reports, now: BootClock().now())
                 return isDue ? nil : "the host is back, or this host is no longer master"
             }
             return nil

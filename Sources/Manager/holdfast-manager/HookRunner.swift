@@ -64,10 +64,10 @@ final class HookRunner: Sendable {
     }
 
     private func run(_ event: EventReport) {
-        let folder = directory + "/" + event.name
-        let names = (try? Folder.names(in: folder)) ?? []
+        let eventDirectory = directory + "/" + event.name
+        let names = (try? Directory.names(in: eventDirectory)) ?? []
         for name in names.sorted() where !name.hasPrefix(".") {
-            let path = folder + "/" + name
+            let path = eventDirectory + "/" + name
             guard OwnProcess.mayExecute(path) else { continue }
             run(path, event)
         }
@@ -77,7 +77,7 @@ final class HookRunner: Sendable {
         var environment = [
             "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
             "HOLDFAST_EVENT=\(event.name)", "HOLDFAST_LEVEL=\(event.level)",
-            "HOLDFAST_MESSAGE=\(event.sentence)",
+            "HOLDFAST_MESSAGE=\(event.message)",
             "HOLDFAST_MESSAGE_ID=\(event.messageID)",
         ]
         for (name, value) in event.fields.sorted(by: { $0.key < $1.key }) {

@@ -53,7 +53,7 @@ final class ManagerService {
         boot = String(id.rawValue, radix: 16)
         for directory in [settings.paths.runDirectory, settings.paths.guestDirectory] {
             do {
-                try Folder.make(directory)
+                try Directory.make(directory)
             } catch {
                 throw ManagerFailure(
                     .cannotCreate,
@@ -77,11 +77,12 @@ final class ManagerService {
         settings.paths.guestDirectory + "/manager.lock"
     }
 
-    /// The path of `holdfast`: beside this program in a build folder, else in the `bin` beside its `sbin`.
+    /// The path of `holdfast`: beside this program in a build directory, else in the `bin` beside its `sbin`.
     private static var commandLine: String {
-        let folder = URL(fileURLWithPath: Folder.target(ofLink: "/proc/self/exe") ?? "/usr/sbin/")
+        let directory = URL(fileURLWithPath: Directory.target(ofLink: "/proc/self/exe") ?? "/usr/sbin/")
             .deletingLastPathComponent().path
-        return SmallFile.exists(folder + "/holdfast") ? folder + "/holdfast" : folder + "/../bin/holdfast"
+        return SmallFile.exists(directory + "/holdfast")
+            ? directory + "/holdfast" : directory + "/../bin/holdfast"
     }
 
     /// What `--check-config` prints.
@@ -211,7 +212,7 @@ final class ManagerService {
             runDirectory: manager.libvirtRunDirectory,
             migrationURI: settings.migrationURI
         )
-        address.folders = LibvirtFolders(
+        address.directories = LibvirtDirectories(
             program: ManagerService.commandLine,
             runDirectory: settings.paths.runDirectory
         )

@@ -78,7 +78,7 @@ final class MonitoringService: Sendable {
         report.receivers = sender.receivers
         let services = shared.services
         report.incident = services.facts?.incident?.id
-        report.problems = (services.problems ?? []).map(\.sentence)
+        report.problems = (services.problems ?? []).map(\.message)
         if services.problems == nil { report.isUnknown = true }
         return report
     }

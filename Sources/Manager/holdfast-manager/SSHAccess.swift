@@ -24,8 +24,8 @@ struct SSHAccess {
         guard settings.manager.migratesOverSSH,
             let own = SSHAccess.keys(settings.paths.stateDirectory + "/ssh-key", log)
         else {
-            // The folder exists only if an earlier run in this boot used SSH.
-            try? Folder.remove(home)
+            // The directory exists only if an earlier run in this boot used SSH.
+            try? Directory.remove(home)
             return nil
         }
         self.own = own
@@ -74,12 +74,12 @@ struct SSHAccess {
     }
 
     private func write(_ keys: [SSHKeys]) throws {
-        let folder = home + "/.ssh"
-        try Folder.make(folder)
-        try WholeFile.write([Array(SSHKeys.knownHosts(keys).utf8)], as: "known_hosts", in: folder)
+        let directory = home + "/.ssh"
+        try Directory.make(directory)
+        try WholeFile.write([Array(SSHKeys.knownHosts(keys).utf8)], as: "known_hosts", in: directory)
         // Open the permissions: sshd reads as the SSH account, which the manager's umask shuts out.
         let authorized = Array(SSHKeys.authorizedKeys(keys).utf8)
-        try WholeFile.write([authorized], as: "authorized_keys", in: folder, permissions: 0o644)
-        for path in [folder, home] { try Folder.setPermissions(0o755, of: path) }
+        try WholeFile.write([authorized], as: "authorized_keys", in: directory, permissions: 0o644)
+        for path in [directory, home] { try Directory.setPermissions(0o755, of: path) }
     }
 }

@@ -156,8 +156,8 @@ package enum CoreCases {
             ExplorerCase("harmless: a grant dated by its composing", plan.with(.grantDatedWhenSent)),
             ExplorerCase("harmless: a grant without the vouch on disk", plan.with(.vouchNotOnDisk)),
             ExplorerCase(
-                "harmless: grants in quarantine",
-                restarts(plan).with(.quarantineSkipped)
+                "harmless: grants in its late-write wait",
+                restarts(plan).with(.lateWriteWaitSkipped)
             ),
         ]
     }

@@ -7,7 +7,7 @@
         /// The mutants that the quick searches are known to find.
         package static let known: [Mutant] =
             [
-                .slotChangeNoNews, .tombstoneOfAnotherLife, .grantOutsideView, .ballotsUnread,
+                .slotChangeNoNews, .tombstoneOfAnotherIncarnation, .grantOutsideView, .ballotsUnread,
                 .higherBallotIgnored, .adoptedUnpublished, .majorityIgnored,
             ] + ownership + mirror + recovery
 

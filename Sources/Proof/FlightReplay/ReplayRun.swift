@@ -10,7 +10,7 @@ struct ReplayRun {
     private let options: ReplayOptions
     private let beginning: MonotonicInstant
     private let window: ClosedRange<MonotonicInstant>
-    private var sentences: StepSentence
+    private var messages: StepMessage
     private var ground = LeaseGround.none
     private var ended: (number: UInt64, state: UInt64)?
     private(set) var outcome = FlightReplay.Outcome()
@@ -28,7 +28,7 @@ struct ReplayRun {
         }
         let from = place(options.from, or: .distantPast, beginning)
         window = from...max(from, place(options.to, or: .distantFuture, beginning))
-        sentences = StepSentence(head: file.head, beginning: beginning)
+        messages = StepMessage(head: file.head, beginning: beginning)
     }
 
     // MARK: head and end
@@ -41,7 +41,7 @@ struct ReplayRun {
             case .selfFence: "because it stopped itself"
             }
         let span = (file.segments.last?.endedAt ?? beginning) - beginning
-        let name = sentences.name(head.own)
+        let name = messages.name(head.own)
         if options.json {
             let line = ReplayHead(
                 host: name,
@@ -117,7 +117,7 @@ struct ReplayRun {
     ) {
         defer { ground = status.leaseGround }
         guard let ended else {
-            printLine(segment.begunAt, "segment \(segment.number): \(sentences.restored(status))", show)
+            printLine(segment.begunAt, "segment \(segment.number): \(messages.restored(status))", show)
             return
         }
         if ended.number + 1 != segment.number {
@@ -152,10 +152,10 @@ struct ReplayRun {
         if step.verdict == .different { outcome.differentCount += 1 }
         let now = step.entry.now
         // Describe hidden steps too, because each description lists changes since the previous step.
-        let words = sentences.of(step.entry.step, step.answer, now: now)
+        let words = messages.of(step.entry.step, step.answer, now: now)
         guard window.contains(now) else { return }
         let status = player.engine.status(now: now)
-        let reported = sentences.of(player.orders, status, formerGround: ground, now: now)
+        let reported = messages.of(player.orders, status, formerGround: ground, now: now)
         ground = status.leaseGround
         let decides = reported.contains { $0.decides } || step.answer != nil
         guard !options.decisionsOnly || decides || step.verdict == .different else { return }

@@ -64,7 +64,7 @@ public struct MemoryStatefile: StatefilePort {
     private let own: HostIndex
     /// Own sub-blocks that count as unsettled.
     public var unsettledSubBlocks: UInt8 = 0
-    /// Whether writes of former lives can no longer land.
+    /// Whether writes of former incarnations can no longer land.
     public var isSettled = true
 
     /// Creates the path of host `own`.
@@ -107,10 +107,10 @@ public struct MemoryStatefile: StatefilePort {
     }
 
     /// Returns `isSettled`, which the test sets.
-    public mutating func formerLivesSettled(now: MonotonicInstant) -> Bool { isSettled }
+    public mutating func formerIncarnationsSettled(now: MonotonicInstant) -> Bool { isSettled }
 
     /// Does nothing, because no write to memory is late.
-    public mutating func restartQuarantine(now: MonotonicInstant) {}
+    public mutating func restartLateWriteWait(now: MonotonicInstant) {}
 
     private func write(
         _ record: borrowing AlignedBuffer,

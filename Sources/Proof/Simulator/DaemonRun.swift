@@ -42,7 +42,7 @@ final class DaemonRun {
     var persisting: PersistedIncarnation?
     /// The guest stopper is at work, or has answered.
     var isStoppingGuests = false
-    var guestLedger = GuestLedger(mayHaveInherited: false)
+    var guestTracker = GuestTracker(mayHaveInherited: false)
     /// What the engine last heard about guests.
     var reportedGuests = (running: false, isEmpty: false)
     var gateMonitor = GateMonitor()
@@ -156,12 +156,12 @@ struct StorageStanding: BitwiseCopyable, Sendable {
     var step = StatefileStep.end
     /// The step is decided and its I/O not issued yet.
     var hasStepInHand = false
-    /// As on real transports, the quarantine stays over until the engine restarts it.
-    var isQuarantineOver = false
+    /// As on real transports, the late-write wait stays over until the engine restarts it.
+    var isLateWriteWaitOver = false
     var client: SimulatedCephClient?
     /// The portal that carries its I/O; nil before the first.
     var portal: Int?
-    /// The portals at which it has logged in during this quarantine.
+    /// The portals at which it has logged in during this late-write wait.
     var logins: UInt8 = 0
     /// The I/O that is in flight, in the world's pool.
     var current: Int?

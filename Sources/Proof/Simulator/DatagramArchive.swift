@@ -3,7 +3,7 @@ import PoolModel
 
 /// Datagrams recorded for replay attacks.
 ///
-/// The archive keeps a sample from all lives of each host and favours recent datagrams.
+/// The archive keeps a sample from all incarnations of each host and favours recent datagrams.
 final class DatagramArchive {
     private static let placesPerHost = 16
     private let room: Int

@@ -83,16 +83,17 @@ package enum Happening: BitwiseCopyable, Sendable {
     case disarmed(DisarmPermit.Ground)
     /// The incarnation file was written.
     case persisted(PersistedIncarnation, succeeded: Bool)
-    /// Another life with this number writes the host's row.
-    case otherLife(IncarnationNumber)
+    /// Another incarnation with this number writes the host's row.
+    case otherIncarnation(IncarnationNumber)
     /// A clone of the host gets power.
     case cloned(reachesOnlyStorage: Bool)
     /// A clone of the host is switched off.
     case cloneRemoved
-    /// The end of the former life does not count towards a hold-out, because the whole pool went down.
+    /// The end of the former incarnation does not count towards a quarantine, because the whole pool went
+    /// down.
     case formerEndForgiven
-    /// The host joins despite its hold-out, because no member is alive.
-    case holdOutGaveWay
+    /// The host joins despite its quarantine, because no member is alive.
+    case quarantineGaveWay
     /// The host gives its membership up without a reset.
     case withdrawing(SelfFenceReason)
     /// The host waits behind its closed gate.

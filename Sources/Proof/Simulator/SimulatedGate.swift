@@ -65,9 +65,9 @@ extension World {
         gate.syncPath()
         var next = host.now + .milliseconds(100)
         if !run.isFrozen(.engine, at: time), !run.isStoppedAtOrder {
-            if !hasManagers { run.guestLedger.setPassage(gate.passage) }
+            if !hasManagers { run.guestTracker.setPassage(gate.passage) }
             var monitor = run.gateMonitor
-            let passage = run.guestLedger.settledPassage
+            let passage = run.guestTracker.settledPassage
             next = monitor.turn(gate, passage: passage, passesHeartbeats: true, now: host.now) { holds in
                 run.gateHolds = holds
                 showGate(of: host)
@@ -84,7 +84,7 @@ extension World {
 
     /// Tells the engine whether the gate is in force, unless it knows.
     func showGate(of host: SimulatedHost) {
-        guard let run = host.run, let word = run.guestLedger.gateWord(monitorHolds: run.gateHolds),
+        guard let run = host.run, let word = run.guestTracker.gateWord(monitorHolds: run.gateHolds),
             word != run.shownGate, run.engineLink.post(.requested(.gate(word), ticket: 0), by: .bridge)
         else { return }
         run.shownGate = word
@@ -141,7 +141,8 @@ extension World {
         broken("SAFE-1", "the gate of \(host.index) opens, although its peers take it for dead")
     }
 
-    /// Nobody relies on the gate once a new life gets its lease, if the dead life has left nothing behind.
+    /// Nobody relies on the gate once a new incarnation gets its lease, if the dead incarnation has left
+    /// nothing behind.
     func recordLeaseBehindGate(_ host: SimulatedHost) {
         guard !mayWrite(host), host.number > oracle.certifiedUpTo[host.index.row] else { return }
         host.gate?.isReliedOn = false

@@ -1,6 +1,6 @@
 import PoolModel
 
-/// A pool that has run for years: high numbers, sequences and epochs, and the traces of former lives.
+/// A pool that has run for years: high numbers, sequences and epochs, and the traces of former incarnations.
 extension World {
     /// 400 days, in nanoseconds.
     static let longUptime: Int64 = 400 * 24 * 3600 * 1_000_000_000
@@ -30,7 +30,7 @@ extension World {
             slot.sequence = UInt64(1_000_000 + random.below(100_000_000_000))
             slot.phase = .left
             slot.epoch = epoch
-            slot.isOnlyLife = true
+            slot.isOnlyIncarnation = true
             slot.certainlyDead = settings.timing.certainlyDead
             slot.grace = settings.timing.grace
             disk.write(slot)

@@ -36,13 +36,13 @@ extension World {
         case .formerEndForgiven:
             if host.selfFencesInRow > 0 { host.selfFencesInRow -= 1 }
             addToTrace(.formerEndForgiven, on: host)
-        case .holdOutGaveWay:
+        case .quarantineGaveWay:
             host.selfFencesInRow = 0
-            addToTrace(.holdOutGaveWay, on: host)
+            addToTrace(.quarantineGaveWay, on: host)
         case .withdrawing(let reason): addToTrace(.withdrawing(reason), on: host)
         case .isolated: addToTrace(.isolated, on: host)
         case .isolationEnded: addToTrace(.isolationEnded, on: host)
-        case .otherLife(let other): addToTrace(.otherLife(other.incarnation.number), on: host)
+        case .otherIncarnation(let other): addToTrace(.otherIncarnation(other.incarnation.number), on: host)
         case .proposing, .ballotLost, .peerUnheard, .peerHeard, .peerSlotStale, .peerSlotFresh,
             .livingOnVouches,
             .livingOnAllLost, .livingOnMajority, .holdChanged, .netOKChanged, .readBackMismatch,
@@ -69,7 +69,8 @@ extension World {
         case .watchdogRefused: addToTrace(.watchdogRefused, on: host)
         case .started, .phaseChanged, .viewAdopted, .certified, .mastershipChanged, .storageLost,
             .storageBack,
-            .waitingToJoin, .selfFence, .otherLife, .formerEndForgiven, .holdOutGaveWay, .withdrawing,
+            .waitingToJoin, .selfFence, .otherIncarnation, .formerEndForgiven, .quarantineGaveWay,
+            .withdrawing,
             .isolated, .isolationEnded:
             preconditionFailure("heard in hear(_:from:)")
         }

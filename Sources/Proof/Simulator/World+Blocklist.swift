@@ -10,8 +10,8 @@ struct SimulatedCephClient {
 
 /// A model of a statefile in RADOS (docs/internals/protocol.md, section 10).
 ///
-/// A quarantine does not wait for late writes. A client registers at its first write, and has all earlier
-/// clients of its host blocklisted, also a living one. Until then their writes may land in any order.
+/// A late-write wait does not wait for late writes. A client registers at its first write, and has all
+/// earlier clients of its host blocklisted, also a living one. Until then their writes may land in any order.
 extension World {
     /// Registers a client for this run if it has none, and returns its number; 0 on other storage.
     @discardableResult
@@ -30,7 +30,7 @@ extension World {
 
     /// Whether this run's client has shut out its predecessors by now.
     func takeOver(_ host: SimulatedHost, _ run: DaemonRun) -> Bool {
-        if run.shared.request.restartsQuarantine {
+        if run.shared.request.restartsLateWriteWait {
             run.storage.client = nil
             registerClient(of: run)
         }

@@ -37,7 +37,7 @@ extension World {
         }
     }
 
-    /// The operator tells each clone of `host` that no other life of its name runs.
+    /// The operator tells each clone of `host` that no other incarnation of its name runs.
     package func confirmOriginalDead(_ host: Int) {
         for clone in clones where clone.index.row == host {
             _ = request(.confirmDead(clone.index), of: clone)

@@ -24,8 +24,8 @@ extension World {
         if host.isFileSpoilt { start.persisted = nil }
         let limit = settings.hosts.selfFenceLimit
         start.endedUncleanly = host.selfFencesInRow > 0
-        if limit > 0, Int(host.selfFencesInRow) >= limit { start.holdOut = .bootLoop }
-        if limit > 0, Int(host.selfFencesInRow) > limit { start.earlierHoldOut = .bootLoop }
+        if limit > 0, Int(host.selfFencesInRow) >= limit { start.quarantine = .bootLoop }
+        if limit > 0, Int(host.selfFencesInRow) > limit { start.earlierQuarantine = .bootLoop }
         let isDisarmed = takesOverDisarmed(host)
         if host.descriptorKept, host.watchdog.isArmed, !isDisarmed {
             start.inheritedWatchdog = host.watchdog.timeout

@@ -50,7 +50,7 @@ extension World {
         queue.schedule(.deliver, at: arrivalTime(), host: receiver.row, item: datagram)
     }
 
-    /// Composes the most harmful forgery: a claim that a future life of `sender` has fenced itself.
+    /// Composes the most harmful forgery: a claim that a future incarnation of `sender` has fenced itself.
     private func compose(as sender: HostIndex, codec: HeartbeatCodec, key: UInt64) -> Int {
         var heartbeat = Heartbeat(sender: sender, incarnation: .none)
         heartbeat.incarnation = Incarnation(

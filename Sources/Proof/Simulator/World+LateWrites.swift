@@ -109,7 +109,7 @@ extension World {
         let bits = UInt8(truncatingIfNeeded: random.next())
         switch verdict {
         case .valid: break
-        // Damage at the last words invalidates the checksum.
+        // Damage at the fence reason invalidates the checksum.
         case .torn: disk.spoil(place.lowerBound + 200..<place.lowerBound + 208, with: bits)
         // Damage to the magic number makes the block unrecognisable.
         case .foreign: disk.spoil(place.lowerBound..<place.lowerBound + 4, with: bits)

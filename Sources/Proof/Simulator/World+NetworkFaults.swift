@@ -167,7 +167,7 @@ extension World {
         addToTrace(.fault(.datagramForged, HostIndex(sender)), on: hosts[receiver])
     }
 
-    /// Replays earlier datagrams of `sender` to `receiver`, including those of former lives.
+    /// Replays earlier datagrams of `sender` to `receiver`, including those of former incarnations.
     ///
     /// False when none was recorded yet.
     @discardableResult

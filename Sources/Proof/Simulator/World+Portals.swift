@@ -10,7 +10,7 @@ struct PortalState {
 /// A model of an iSCSI statefile with several portals (docs/internals/protocol.md, section 10).
 ///
 /// I/O fails over after half of its deadline. The write that was given up may land until its portal is back.
-/// A quarantine lasts until every portal was logged in to.
+/// A late-write wait lasts until every portal was logged in to.
 extension World {
     private var allPortals: UInt8 { (1 << UInt8(settings.storage.portals)) - 1 }
 

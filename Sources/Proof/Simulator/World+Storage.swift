@@ -168,15 +168,15 @@ extension World {
 
     private func endRound(_ host: SimulatedHost, _ run: DaemonRun) {
         let unsettled = unsettled(of: host)
-        if run.shared.request.restartsQuarantine {
-            (run.storage.isQuarantineOver, run.storage.logins) = (false, 0)
+        if run.shared.request.restartsLateWriteWait {
+            (run.storage.isLateWriteWaitOver, run.storage.logins) = (false, 0)
         }
         let isSettled = settings.storage.blocklists ? takeOver(host, run) : unsettled.staleWrites == 0
-        if logIn(host, done: &run.storage.logins), isSettled { run.storage.isQuarantineOver = true }
+        if logIn(host, done: &run.storage.logins), isSettled { run.storage.isLateWriteWaitOver = true }
         run.round.conclude(
             into: run.shared.result,
             unsettled: unsettled.subBlocks,
-            formerLivesSettled: run.storage.isQuarantineOver
+            formerIncarnationsSettled: run.storage.isLateWriteWaitOver
         )
         run.shared.round = .ended
         run.shared.woken.insert(.engine)

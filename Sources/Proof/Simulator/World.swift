@@ -55,7 +55,7 @@ package final class World {
     var truth = VMTruths()
     /// The mirrors by path.
     var mirrors: [String: SimulatedMirror] = [:]
-    var explainedOrders: Set<LedgerKey> = []
+    var explainedOrders: Set<HistoryKey> = []
     var finishedOrders: Set<StartOrderID> = []
     var account = TrueAccount()
     /// Nil if the pool has a fixed host table.

@@ -51,7 +51,7 @@ struct RealPorts: ~Copyable {
         var authenticator = HMACAuthenticator(current: key)
         var device = BlockDevice(path: path, access: .exclusive, createByteCount: 1 << 20)
         let header = try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)
-        let lives = StaleWriteGuard(lockPath: directory + "/lock", lateWriteWait: .zero)
+        let incarnations = StaleWriteGuard(lockPath: directory + "/lock", lateWriteWait: .zero)
         return StatefileLoop(
             codec: header.codec,
             ioDeadline: .seconds(30),
@@ -61,7 +61,7 @@ struct RealPorts: ~Copyable {
                 own: HostIndex(0),
                 codec: header.codec,
                 ioDeadline: .seconds(30),
-                staleWrites: lives,
+                staleWrites: incarnations,
                 report: StatefileProgress()
             ),
             authenticator: HMACAuthenticator(current: key)

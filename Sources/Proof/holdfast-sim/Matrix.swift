@@ -15,8 +15,8 @@ struct Matrix: ParsableCommand {
             """
     )
 
-    @Option(help: "The folder with the cases.", completion: .directory)
-    var folder = "Tests/Scenarios/matrix"
+    @Option(help: "The directory with the cases.", completion: .directory)
+    var directory = "Tests/Scenarios/matrix"
 
     @Flag(help: "Print JSON for programs.")
     var json = false
@@ -43,7 +43,7 @@ struct Matrix: ParsableCommand {
     }
 
     func run() throws {
-        let rows = try ScenarioFile.all(in: folder).map {
+        let rows = try ScenarioFile.all(in: directory).map {
             MatrixRow(name: $0.name, $0.scenario, $0.scenario.play())
         }
         if json {

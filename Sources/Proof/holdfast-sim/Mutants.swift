@@ -44,7 +44,7 @@ struct Mutants: ParsableCommand {
                 """
                 holdfast-sim: this build holds no mutants, and should not: they are breakages for tests. To run them:
                   scripts/mutants.sh
-                which builds with HOLDFAST_MUTANTS=1 in the environment, into a folder of its own.
+                which builds with HOLDFAST_MUTANTS=1 in the environment, into a directory of its own.
                 """
             )
         #endif

@@ -26,24 +26,26 @@ struct ScenarioFile {
     /// The golden trace; nil when there is none.
     var golden: String? { ScenarioFile.text(of: goldenPath) }
 
-    /// The name of the case: the file's, without folder and suffix.
+    /// The name of the case: the file's, without directory and suffix.
     var name: String {
         let file = path.split(separator: "/").last ?? ""
         return String(file.hasSuffix(Self.suffix) ? file.dropLast(Self.suffix.count) : file)
     }
 
-    /// The scenarios of a folder, by name.
-    static func all(in folder: String) throws(SimExit) -> [ScenarioFile] {
+    /// The scenarios of a directory, by name.
+    static func all(in directory: String) throws(SimExit) -> [ScenarioFile] {
         var names: [String]
         do {
-            names = try FileManager.default.contentsOfDirectory(atPath: folder)
+            names = try FileManager.default.contentsOfDirectory(atPath: directory)
         } catch {
-            throw .usage("holdfast-sim: the folder \(folder) cannot be read; name another with --folder")
+            throw .usage(
+                "holdfast-sim: the directory \(directory) cannot be read; name another with --directory"
+            )
         }
         names = names.filter { $0.hasSuffix(suffix) }.sorted()
-        guard !names.isEmpty else { throw .usage("holdfast-sim: \(folder) holds no *\(suffix) file") }
+        guard !names.isEmpty else { throw .usage("holdfast-sim: \(directory) holds no *\(suffix) file") }
         var files: [ScenarioFile] = []
-        for name in names { files.append(try ScenarioFile(path: folder + "/" + name)) }
+        for name in names { files.append(try ScenarioFile(path: directory + "/" + name)) }
         return files
     }
 
@@ -56,26 +58,26 @@ struct ScenarioFile {
         case .fileWriteNoPermission?: ": no permission"
         case .fileWriteOutOfSpace?: ": no space is left"
         case .fileWriteVolumeReadOnly?: ": the file system is read-only"
-        case .fileNoSuchFile?: ": there is no such folder"
+        case .fileNoSuchFile?: ": there is no such directory"
         default: ": \(error)"
         }
     }
 
     /// Explains why the file at `path` cannot be read.
     private static func obstacle(_ path: String) -> String {
-        var isFolder = false
-        guard FileManager.default.fileExists(atPath: path, isDirectory: &isFolder) else {
+        var isDirectory = false
+        guard FileManager.default.fileExists(atPath: path, isDirectory: &isDirectory) else {
             return "there is no file \(path)"
         }
-        if isFolder { return "\(path) is a folder; name files in it, such as \(path)/*\(suffix)" }
+        if isDirectory { return "\(path) is a directory; name files in it, such as \(path)/*\(suffix)" }
         return "\(path) cannot be read: permission is denied, or it is not UTF-8 text"
     }
 
-    /// Fails early if an output folder is missing, so that hours of work are not lost.
-    static func mustBeFolder(_ path: String, option: String) throws(SimExit) {
-        var isFolder = false
-        guard FileManager.default.fileExists(atPath: path, isDirectory: &isFolder), isFolder else {
-            throw .usage("holdfast-sim: \(option) \(path): there is no such folder")
+    /// Fails early if an output directory is missing, so that hours of work are not lost.
+    static func mustBeDirectory(_ path: String, option: String) throws(SimExit) {
+        var isDirectory = false
+        guard FileManager.default.fileExists(atPath: path, isDirectory: &isDirectory), isDirectory else {
+            throw .usage("holdfast-sim: \(option) \(path): there is no such directory")
         }
     }
 

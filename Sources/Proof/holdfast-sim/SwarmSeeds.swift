@@ -46,7 +46,7 @@ struct SwarmSeeds: ParsableCommand {
     @Option(help: "The timing profile: fast, default, conservative, or mixed (chosen by the seed).")
     var profile = SwarmSeeds.mixed
 
-    @Option(help: "The folder for the scenarios of seeds that break a promise.", completion: .directory)
+    @Option(help: "The directory for the scenarios of seeds that break a promise.", completion: .directory)
     var found = "."
 
     @Flag(help: "Continue after a seed that breaks a promise.")
@@ -86,7 +86,7 @@ struct SwarmSeeds: ParsableCommand {
     }
 
     func run() throws {
-        try ScenarioFile.mustBeFolder(found, option: "--found")
+        try ScenarioFile.mustBeDirectory(found, option: "--found")
         if !json {
             print(
                 "seeds \(seeds.defaultValueDescription), hosts \(hosts.defaultValueDescription), profile \(profile)"

@@ -3,8 +3,9 @@ package import PoolModel
 
 /// Something that an administrator should find among XAPI's messages.
 package enum StackEvent: Equatable, Sendable {
-    /// The reason is nil if this host did not see the removal. `lastWords` is empty if this life left none.
-    case fenced(HostIndex, RemovalReason?, lastWords: String, hadStorage: Bool)
+    /// The reason is nil if this host did not see the removal. `fenceReason` is empty if this incarnation
+    /// left none.
+    case fenced(HostIndex, RemovalReason?, fenceReason: String, hadStorage: Bool)
     /// Nil stands for all hosts.
     case storageLost(HostIndex?)
     /// In a handover, the former holder of the master lock lives on.
@@ -13,9 +14,9 @@ package enum StackEvent: Equatable, Sendable {
 
 /// The pool as `EventRule` last saw it; it is kept across boots, so that an outage of all hosts is reported.
 package struct EventMemory: Equatable, Sendable {
-    package struct Life: Equatable, Sendable {
+    package struct HostIncarnation: Equatable, Sendable {
         package var number: UInt64
-        /// Identifies the last words of an earlier life, which stay in the host's slot.
+        /// Identifies the fence reason of an earlier incarnation, which stay in the host's slot.
         package var formerWords: String
 
         package init(number: UInt64, formerWords: String) {
@@ -24,9 +25,9 @@ package struct EventMemory: Equatable, Sendable {
     }
 
     /// The hosts that XAPI sees as live.
-    package var lives: [HostIndex: Life] = [:]
+    package var incarnations: [HostIndex: HostIncarnation] = [:]
     package var withoutStorage = HostSet()
-    /// The newest holder of the master lock, and the number of that life.
+    /// The newest holder of the master lock, and the number of that incarnation.
     package var holder: HostIndex?
     package var holderNumber: UInt64 = 0
 
@@ -62,26 +63,31 @@ package struct EventRule: Sendable {
 
     private mutating func fences(_ status: EngineStatus) -> [StackEvent] {
         var events: [StackEvent] = []
-        for host in status.view.liveness.union(memory.lives.keys.reduce(HostSet()) { $0.union(HostSet($1)) })
-        {
-            let (entry, words) = (status.view.entries[host], status.peers[host].lastWords.text)
-            // Last words begin with their date and time.
-            let life = EventMemory.Life(
+        for host in status.view.liveness.union(
+            memory.incarnations.keys.reduce(HostSet()) { $0.union(HostSet($1)) }
+        ) {
+            let (entry, words) = (status.view.entries[host], status.peers[host].fenceReason.text)
+            // A fence reason begins with its date and time.
+            let incarnation = EventMemory.HostIncarnation(
                 number: UInt64(entry.number.rawValue),
                 formerWords: String(words.filter(\.isNumber).prefix(20))
             )
-            if let former = memory.lives[host], former.number != life.number || entry.standing == .absent {
-                let reason = former.number == life.number ? entry.reason : reasons[host]
+            if let former = memory.incarnations[host],
+                former.number != incarnation.number || entry.standing == .absent
+            {
+                let reason = former.number == incarnation.number ? entry.reason : reasons[host]
                 if reason != .left, status.peers[host].phase != .left {
-                    let own = former.formerWords == life.formerWords ? "" : words
+                    let own = former.formerWords == incarnation.formerWords ? "" : words
                     let hadStorage = !memory.withoutStorage.contains(host)
-                    events.append(.fenced(host, reason, lastWords: own, hadStorage: hadStorage))
+                    events.append(.fenced(host, reason, fenceReason: own, hadStorage: hadStorage))
                 }
-                memory.lives[host] = nil
+                memory.incarnations[host] = nil
                 memory.withoutStorage.remove(host)
             }
             reasons[host] = entry.standing == .removed ? entry.reason : nil
-            if entry.standing != .absent, memory.lives[host] == nil { memory.lives[host] = life }
+            if entry.standing != .absent, memory.incarnations[host] == nil {
+                memory.incarnations[host] = incarnation
+            }
         }
         return events
     }
@@ -124,13 +130,13 @@ package struct EventRule: Sendable {
 
     private mutating func lockMoves(_ status: EngineStatus) -> [StackEvent] {
         guard let master = status.view.master else { return [] }
-        defer { (memory.holder, memory.holderNumber) = (master, memory.lives[master]?.number ?? 0) }
+        defer { (memory.holder, memory.holderNumber) = (master, memory.incarnations[master]?.number ?? 0) }
         guard let former = memory.holder, former != master else { return [] }
         return [
             .lockMoved(
                 from: former,
                 to: master,
-                isHandover: memory.lives[former]?.number == memory.holderNumber
+                isHandover: memory.incarnations[former]?.number == memory.holderNumber
             )
         ]
     }

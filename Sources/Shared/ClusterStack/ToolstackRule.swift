@@ -8,7 +8,7 @@ package struct ToolstackRule: Sendable {
     private let fences: Bool
     private var restarts: [MonotonicInstant] = []
 
-    /// The view in which XAPI last answered, and since when another life holds the master lock.
+    /// The view in which XAPI last answered, and since when another incarnation holds the master lock.
     private var answeredIn: View?
     private var lockMovedAt: MonotonicInstant?
     /// XAPI has failed its last check, and no restart is left.

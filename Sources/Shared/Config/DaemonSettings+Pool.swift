@@ -9,13 +9,13 @@ package import StatefileLayout
 // The settings of a host whose pool has its configuration on the statefile.
 extension DaemonSettings {
     /// This host's copies of the pool configuration.
-    package var configurations: ConfigurationFolder { ConfigurationFolder(paths.stateDirectory) }
+    package var configurations: ConfigurationDirectory { ConfigurationDirectory(paths.stateDirectory) }
 
     /// The `PoolHost.identity` of this host, which is new in each pool that it joins; empty without a pool.
     package var hostIdentity: String { pool?.host(named: host.name)?.identity ?? "" }
 
     /// Where this host's root puts fence agents of its own.
-    package var agentFolder: String { file[..<(file.lastIndex(of: "/") ?? file.startIndex)] + "/agents" }
+    package var agentDirectory: String { file[..<(file.lastIndex(of: "/") ?? file.startIndex)] + "/agents" }
 
     mutating func attach(_ shared: PoolConfiguration?, ownText: String, _ mistakes: ConfigMistakes) {
         (pool, self.ownText) = (shared, ownText)

@@ -4,6 +4,13 @@ package import PoolModel
 package import Statefile
 
 /// One host's validated configuration; see holdfast.toml(5).
+///
+/// The daemon, the manager and the command line each read it from the host's own file and its copy of the
+/// `PoolConfiguration`, or from XAPI's `xhad.conf`. Reading gives either complete settings, or a
+/// `ConfigError` with every mistake.
+///
+/// It is a value, so threads share it freely. A new pool configuration gives new settings through `with`, and
+/// `needsRestart` says whether a running daemon can use them.
 package struct DaemonSettings: Sendable, Equatable {
     /// The group with read-only access to the daemon and the manager (systemd/sysusers.d).
     package static let lookers = "holdfast"

@@ -11,25 +11,27 @@ extension FenceAgent {
         "fence_scsi", "fence_mpath", "fence_compute", "fence_evacuate",
     ]
 
-    /// One sentence for each of `agents` that must not be used; `folder` is this host's `agentFolder`.
-    package static func obstacles(to agents: [FenceAgent], folder: String) -> [String] {
+    /// One sentence for each of `agents` that must not be used; `directory` is this host's `agentDirectory`.
+    package static func obstacles(to agents: [FenceAgent], directory: String) -> [String] {
         agents.compactMap { agent in
-            agent.obstacle(among: agents, folder: folder).map { "\(agent.name) of \(agent.host): \($0)" }
+            agent.obstacle(among: agents, directory: directory).map {
+                "\(agent.name) of \(agent.host): \($0)"
+            }
         }
     }
 
     /// Why this agent, one of `agents`, must not be used; nil if nothing is known against it.
-    package func obstacle(among agents: [FenceAgent], folder: String) -> String? {
-        if let obstacle = placeObstacle(folder: folder) { return obstacle }
+    package func obstacle(among agents: [FenceAgent], directory: String) -> String? {
+        if let obstacle = placeObstacle(directory: directory) { return obstacle }
         guard !FenceAgent.cutNoPower.contains(name) else {
             return
                 "this agent cuts no power, so a host reported as off can still run; use a management board or a PDU"
         }
         if let key = (Array(options.keys) + secretFiles.keys).sorted().first(where: {
-            runsOtherProgram($0, folder)
+            runsOtherProgram($0, directory)
         }) {
             return
-                "\(key) would let the agent run any program; remove that option, or name only a program in \(folder)"
+                "\(key) would let the agent run any program; remove that option, or name only a program in \(directory)"
         }
         let given = Dictionary(options.map { ($0.key.replacing("-", with: "_"), $0.value) }) { $1 }
         if given["plug_separator"] != nil
@@ -50,15 +52,15 @@ extension FenceAgent {
         }
     }
 
-    /// Whether this option would run a program outside the agents' folder; agents hand the values of some
+    /// Whether this option would run a program outside the agents' directory; agents hand the values of some
     /// options to a shell.
-    private func runsOtherProgram(_ key: String, _ folder: String) -> Bool {
+    private func runsOtherProgram(_ key: String, _ directory: String) -> Bool {
         let word = key.replacing("-", with: "_").lowercased()
         guard word.hasSuffix("script") || word.hasSuffix("_path") && word != "api_path" else {
             return word == "ssh_options"
         }
-        guard let value = options[key], value.hasPrefix(folder + "/") else { return true }
-        return !value.dropFirst(folder.count + 1).allSatisfy {
+        guard let value = options[key], value.hasPrefix(directory + "/") else { return true }
+        return !value.dropFirst(directory.count + 1).allSatisfy {
             $0.isLetter || $0.isNumber || "._-".contains($0)
         }
     }
@@ -66,11 +68,11 @@ extension FenceAgent {
     /// Why the program's location is refused; nil if it is allowed.
     ///
     /// The pool configuration names the program, so only places that hold nothing but agents are allowed.
-    func placeObstacle(folder: String) -> String? {
+    func placeObstacle(directory: String) -> String? {
         let isPackaged =
             name.hasPrefix("fence_") && ["/usr/sbin/", "/usr/local/sbin/"].contains { $0 + name == program }
-        guard !isPackaged, program != folder + "/" + name || name.hasPrefix(".") else { return nil }
-        return "a host runs only /usr/sbin/fence_*, /usr/local/sbin/fence_* and the programs in \(folder);"
+        guard !isPackaged, program != directory + "/" + name || name.hasPrefix(".") else { return nil }
+        return "a host runs only /usr/sbin/fence_*, /usr/local/sbin/fence_* and the programs in \(directory);"
             + " install the agent in one of these places"
     }
 }

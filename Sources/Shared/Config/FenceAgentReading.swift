@@ -93,15 +93,15 @@ extension FenceAgent {
 
     /// Reads the secret files, and refuses a file or a program that another user than root could misuse.
     ///
-    /// `folder` is this host's `agentFolder`. Blocks on the disk; ordinary threads only.
-    package func readSecrets(folder: String) throws(ConfigError) -> [String: String] {
+    /// `directory` is this host's `agentDirectory`. Blocks on the disk; ordinary threads only.
+    package func readSecrets(directory: String) throws(ConfigError) -> [String: String] {
         let user = Int(geteuid())
         var secrets: [String: String] = [:]
         var path = program
         func refusal(_ problem: String) -> ConfigError {
             ConfigError(file: path, mistakes: [ConfigMistake(key: "", value: nil, problem: problem)])
         }
-        if let obstacle = placeObstacle(folder: folder) { throw refusal(obstacle) }
+        if let obstacle = placeObstacle(directory: directory) { throw refusal(obstacle) }
         guard SmallFile.exists(program) else {
             throw refusal("there is no such program; Debian's agents are in the package fence-agents")
         }

@@ -33,7 +33,7 @@ extension PoolKeys {
         }
         let status = try looking { () throws(SystemError) in try FileStatus.of(path) }
         let access = KeyFileAccess(
-            isRegular: status.kind == .regular && Folder.target(ofLink: path) == nil,
+            isRegular: status.kind == .regular && Directory.target(ofLink: path) == nil,
             mode: Int(status.permissions),
             owner: Int(status.owner)
         )

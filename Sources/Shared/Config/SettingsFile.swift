@@ -18,7 +18,7 @@ extension DaemonSettings {
             try self.init(toml: text, file: path)
             do throws(ConfigError) { self = try with(try configurations.current()) } catch {
                 if configurations.isRetired {
-                    var removal = ConfigError(path, ConfigurationFolder.removal)
+                    var removal = ConfigError(path, ConfigurationDirectory.removal)
                     removal.isRemoved = true
                     throw removal
                 }

@@ -40,10 +40,10 @@ package struct CertificateReport: Codable, Hashable, Sendable {
     }
 
     /// What was proved and how: `lab1 (incarnation 3) is certified dead [lease-expiry] by lab2: ...`.
-    package var sentence: String {
+    package var message: String {
         let issuer = by ?? "the master"
         let view = removedIn > 0 ? ", removed by view \(removedIn)" : ""
         return
-            "\(host) (membership \(number)) is certified dead [\(clause.rawValue)] by \(issuer)\(view): \(reason)"
+            "\(host) (incarnation \(number)) is certified dead [\(clause.rawValue)] by \(issuer)\(view): \(reason)"
     }
 }

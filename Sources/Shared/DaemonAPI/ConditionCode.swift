@@ -5,7 +5,7 @@ extension Condition {
         case poolNotActive = "pool-not-active"
         case notMember = "not-member"
         case left
-        case ownHoldOut = "own-hold-out"
+        case ownQuarantine = "own-quarantine"
         case joiningWithFaults = "joining-with-faults"
         case joining
         case ownMaintenance = "own-maintenance"
@@ -29,7 +29,7 @@ extension Condition {
         case hostDeaf = "host-deaf"
         case hostAbsent = "host-absent"
         case hostJoining = "host-joining"
-        case hostHeldOut = "host-held-out"
+        case hostQuarantined = "host-quarantined"
         case majorityWait = "majority-wait"
         case hostInMaintenance = "host-in-maintenance"
         case cannotArm = "cannot-arm"
@@ -95,7 +95,7 @@ extension Condition {
         case portsUnknown = "ports-unknown"
         case portMissing = "port-missing"
         case portUnused = "port-unused"
-        case witnessUnheard = "witness-unheard"
+        case pingTargetUnheard = "ping-target-unheard"
         case smallSendBuffer = "small-send-buffer"
         // The watchdog, and the daemon's own set-up.
         case resetsNothing = "resets-nothing"
@@ -140,7 +140,7 @@ extension Condition {
         case mixedTimeZones = "mixed-time-zones"
         case mixedEmulatorUsers = "mixed-emulator-users"
         case mixedSecurityDrivers = "mixed-security-drivers"
-        // The VMs, and the room for them.
+        // The VMs, and the capacity for them.
         case vmTwice = "vm-twice"
         case vmMayRunTwice = "vm-may-run-twice"
         case vmMissing = "vm-missing"
@@ -149,7 +149,7 @@ extension Condition {
         case vmNotRunning = "vm-not-running"
         case guestAgentMissing = "guest-agent-missing"
         case vmsUnknown = "vms-unknown"
-        case vmInLine = "vm-in-line"
+        case vmQueued = "vm-queued"
         case vmStoppedForWork = "vm-stopped-for-work"
         case vmAtRisk = "vm-at-risk"
         case vmUnverified = "vm-unverified"
@@ -169,11 +169,11 @@ extension Condition {
         case overCommitted = "over-committed"
         case noCapacity = "no-capacity"
         case noVMProtected = "no-vm-protected"
-        case noRoomReserved = "no-room-reserved"
+        case noCapacityReserved = "no-capacity-reserved"
         case rackNotTolerated = "rack-not-tolerated"
         case rackTooLarge = "rack-too-large"
         case vmCannotStart = "vm-cannot-start"
-        case vmInDoubt = "vm-in-doubt"
+        case vmBlocked = "vm-blocked"
         case vmObstacle = "vm-obstacle"
         case vmCannotMigrate = "vm-cannot-migrate"
         case vmMedium = "vm-medium"

@@ -154,10 +154,10 @@ package struct EmergencyDisableCommand: DaemonOrder {
     }
 }
 
-/// `clear-hold-out` ([FAULT-7], [FAULT-8]): let this host join in spite of its flapping or boot loop.
-package struct ClearHoldOutCommand: DaemonOrder {
+/// `clear-quarantine` ([FAULT-7], [FAULT-8]): let this host join in spite of its flapping or boot loop.
+package struct ClearQuarantineCommand: DaemonOrder {
     package typealias Reply = Accepted
-    package static let name = "clear-hold-out"
+    package static let name = "clear-quarantine"
     /// The operator, for the log.
     package var by: String?
     package init(by: String? = nil) { self.by = by }

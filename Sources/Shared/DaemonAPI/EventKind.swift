@@ -45,7 +45,7 @@ package enum EventKind: String, Sendable, CaseIterable {
     /// The statefile returns something other than what this host wrote.
     case readBackMismatch = "read-back-mismatch"
     /// Another machine, or an earlier run of the daemon, is active under this host's name.
-    case otherLife = "other-life"
+    case otherIncarnation = "other-incarnation"
     /// The watchdog's timeout makes D, the wait before a silent host counts as dead, too long.
     case watchdogRefused = "watchdog-refused"
     case daemonStarted = "daemon-started"
@@ -53,8 +53,8 @@ package enum EventKind: String, Sendable, CaseIterable {
     case daemonStopping = "daemon-stopping"
     /// The previous daemon exited unexpectedly.
     case daemonCrashed = "daemon-crashed"
-    /// The host's life before this boot did not end cleanly.
-    case formerLife = "former-life"
+    /// The host's incarnation before this boot did not end cleanly.
+    case formerIncarnation = "former-incarnation"
     /// A message about the configuration or the statefile's header.
     case configuration
     /// Something weakens protection on this host.
@@ -78,7 +78,7 @@ package enum EventKind: String, Sendable, CaseIterable {
     /// This host uses its gate, or says why not.
     case gate
     /// This host stays out by itself.
-    case heldOut = "held-out"
+    case quarantined = "quarantined"
     /// The statefile cannot be opened or used.
     case statefileError = "statefile-trouble"
     /// The pool moves to another statefile, or has moved.
@@ -106,17 +106,17 @@ package enum EventKind: String, Sendable, CaseIterable {
     /// A dead host's NFS locks could not be freed.
     case locksKept = "locks-kept"
     /// A protected VM does not run and could not be started.
-    case vmDown = "machine-down"
+    case vmDown = "vm-down"
     /// A protected VM is no longer down.
-    case vmBack = "machine-back"
+    case vmBack = "vm-back"
     /// A VM runs on two hosts.
-    case vmTwice = "machine-twice"
+    case vmTwice = "vm-twice"
     /// A protected VM would not be restarted if its host failed.
-    case vmAtRisk = "machine-at-risk"
+    case vmAtRisk = "vm-at-risk"
     /// No other host has passed all checks for a protected VM, but one has failed none.
     case vmUnverified = "vm-unverified"
     /// The network of a protected VM has lost its cable on the VM's host.
-    case vmCutOff = "machine-cut-off"
+    case vmCutOff = "vm-cut-off"
     /// The running VMs do not follow a placement rule.
     case ruleBroken = "rule-broken"
     /// Checkpoints of a VM were dropped, so its next backup must be a full one.
@@ -179,12 +179,12 @@ package enum EventKind: String, Sendable, CaseIterable {
         case .waitingToJoin: "49434ace7bf64ac7a2255fefe2337709"
         case .selfFence: "4eda96887aa24bf08b433b2ba856417e"
         case .readBackMismatch: "30ff45da4ba14450a09b4d30f0e95956"
-        case .otherLife: "6cf0a8d94be5421db2a8f6d1c95e7b03"
+        case .otherIncarnation: "6cf0a8d94be5421db2a8f6d1c95e7b03"
         case .watchdogRefused: "65aaf75aa7be449ab885b1e89bcf88f1"
         case .daemonStarted: "a0ea4f7f62ce4e0eb53d5cd01a233207"
         case .daemonStopping: "c4760530071543ccb3522ecdf6961c4e"
         case .daemonCrashed: "a61b30b5bbab774b00aecf1f38fc7881"
-        case .formerLife: "26da211c585f4210b6e7186774ea280b"
+        case .formerIncarnation: "26da211c585f4210b6e7186774ea280b"
         case .configuration: "88865a1b75d14db1b98444209b998fe8"
         case .weakenedSafety: "213f1d89eb2a423fa65817ad2407bc23"
         case .watchdogArmed: "e46060af10eb47ccac991de932123d81"
@@ -196,7 +196,7 @@ package enum EventKind: String, Sendable, CaseIterable {
         case .isolated: "e9c6a3d6a87d4df0a9068b2e635267ed"
         case .isolationEnded: "6585492b28fe465bb8585ee4c05c5ae4"
         case .gate: "9215821bc96c4d399d0dba4921124c6c"
-        case .heldOut: "d41feb76281a4ad29e8d70cebd5c94f6"
+        case .quarantined: "d41feb76281a4ad29e8d70cebd5c94f6"
         case .statefileError: "8989d2e27fd64f999ee512f09416d6a2"
         case .statefileMove: "b0e4d1f7c6a94b2f9d3c5a7e18f2604d"
         case .toolstack: "3f9a6c1d52e847b0a4d7e2c98b15f063"

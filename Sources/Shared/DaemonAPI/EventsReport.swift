@@ -28,7 +28,7 @@ package struct EventReport: Codable, Sendable, Equatable {
     /// The stable MESSAGE_ID of the journal, 32 hex digits.
     package var messageID: String
     /// The message with the figures.
-    package var sentence: String
+    package var message: String
     /// The journal fields: HOST, EPOCH, LIVESET, REASON, LEASE_MS.
     package var fields: [String: String]
 
@@ -39,7 +39,7 @@ package struct EventReport: Codable, Sendable, Equatable {
         level: String,
         name: String,
         messageID: String,
-        sentence: String,
+        message: String,
         fields: [String: String]
     ) {
         self.sequence = sequence
@@ -48,7 +48,7 @@ package struct EventReport: Codable, Sendable, Equatable {
         self.level = level
         self.name = name
         self.messageID = messageID
-        self.sentence = sentence
+        self.message = message
         self.fields = fields
     }
 }

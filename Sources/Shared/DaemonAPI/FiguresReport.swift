@@ -77,7 +77,7 @@ package struct LossReport: Codable, Hashable, Sendable {
     package var certifiedAtNanoseconds: Int64 = 0
     /// The host has come back without a boot.
     package var hasStayedUp = false
-    /// Why the host was left out; nil if its next life has taken its place.
+    /// Why the host was left out; nil if its next incarnation has taken its place.
     package var removal: RemovalWord?
     /// Why the host has fenced itself; nil unless a heartbeat or its slot has said so.
     package var fence: SelfFenceWord?
@@ -85,8 +85,8 @@ package struct LossReport: Codable, Hashable, Sendable {
     package var fencedAtNanoseconds: Int64?
     /// The host's last write to the statefile; nil unless it lived on without the statefile.
     package var storageLostAtNanoseconds: Int64?
-    /// The last words in the host's slot, which can be from an earlier life; nil if there are none.
-    package var lastWords: String?
+    /// The fence reason in the host's slot, which can be from an earlier incarnation; nil if there are none.
+    package var fenceReason: String?
 
     package init() {}
 }

@@ -15,7 +15,7 @@ package struct HostReport: Codable, Sendable, Equatable {
     package var isInLiveset = false
     /// What the host says it is doing.
     package var phase = PhaseWord.empty
-    /// The newest life seen.
+    /// The newest incarnation seen.
     package var incarnation = IncarnationReport()
     /// The epoch that the host shows.
     package var epoch: UInt64 = 0
@@ -45,7 +45,7 @@ package struct HostReport: Codable, Sendable, Equatable {
     package var vouches: [String] = []
     /// How the host's slot was last read.
     package var slotVerdict = SlotVerdictWord.torn
-    /// The proof that the host's removed life is over, if this host has one.
+    /// The proof that the host's removed incarnation is over, if this host has one.
     package var certificate: CertificateReport?
     /// How much longer the host's certificate can take; nil unless it may live on in a majority without
     /// storage.
@@ -54,9 +54,9 @@ package struct HostReport: Codable, Sendable, Equatable {
     package var recentRemovals = 0
     /// Self-fences in a row, as its slot says.
     package var selfFences = 0
-    /// Why the host's last life fenced itself.
+    /// Why the host's last incarnation fenced itself.
     package var lastFence: SelfFenceWord?
-    package var lastWords = ""
+    package var fenceReason = ""
 
     package init() {}
 }

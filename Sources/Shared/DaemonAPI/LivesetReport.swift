@@ -47,7 +47,7 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     package var recoveries: Int?
     /// A self-fence or the watchdog has ended this host's former boot.
     package var wasFenced = false
-    /// The life that failed in this host's former boot; nil after a clean end.
+    /// The incarnation that failed in this host's former boot; nil after a clean end.
     package var failedNumber: UInt32?
     /// The present or the last time behind the closed gate; nil if this run of the daemon has had none.
     package var cutOff: CutOff?
@@ -67,14 +67,14 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     package var heardOutside: [Int]?
     /// The newest loss of each host that this run of the daemon saw; nil for none.
     package var losses: [LossReport]?
-    /// The lives that a view removed as failed, and that are not certified dead yet; nil for none.
-    package var failed: [FailedLife]?
+    /// The incarnations that a view removed as failed, and that are not certified dead yet; nil for none.
+    package var failed: [FailedIncarnation]?
 
     package init() {}
 }
 
-/// A life that a decided view has removed because it failed.
-package struct FailedLife: Codable, Hashable, Sendable {
+/// An incarnation that a decided view has removed because it failed.
+package struct FailedIncarnation: Codable, Hashable, Sendable {
     package var row: Int
     package var number: UInt32
     /// The view that removed it.

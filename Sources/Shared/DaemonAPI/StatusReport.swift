@@ -66,16 +66,16 @@ package struct StatusReport: Codable, Sendable, Equatable {
     package init() {}
 }
 
-/// One life of a host.
+/// One incarnation of a host.
 package struct IncarnationReport: Codable, Sendable, Equatable {
-    /// Grows with each life.
+    /// Grows with each incarnation.
     package var number: UInt32 = 0
     /// The kernel's boot id, 32 hex digits.
     package var boot = ""
     /// The daemon run's nonce, 16 hex digits.
     package var nonce = ""
 
-    /// No life at all.
+    /// No incarnation at all.
     package init() {}
 }
 
@@ -95,7 +95,7 @@ package struct LeaseReport: Codable, Sendable, Equatable {
     package init() {}
 
     /// The situation of a host that lives in a majority, in words; nil for any other.
-    package var majoritySentence: String? {
+    package var majorityMessage: String? {
         guard let partners, let left = majorityLeftMilliseconds else { return nil }
         return "storage is away; this host lives on with \(partners.joined(separator: ", ")) for another"
             + " \(left / 1000) s"
@@ -122,7 +122,7 @@ package struct StatefileReport: Codable, Sendable, Equatable {
     /// The activity has exceeded the pool's I/O deadline: a kernel call or a server hangs.
     package var isHanging = false
     /// What keeps this run of the daemon from taking part in decisions; nil if nothing does.
-    package var quarantine: String?
+    package var lateWriteWait: String?
 
     package init() {}
 }
@@ -238,12 +238,12 @@ package struct JoinObstacleReport: Codable, Sendable, Equatable {
     package var obstacle: JoinObstacleWord
     package var hosts: [String]
     /// What the obstacle is and what to do, for the operator.
-    package var sentence: String
+    package var message: String
 
-    package init(obstacle: JoinObstacleWord, hosts: [String], sentence: String) {
+    package init(obstacle: JoinObstacleWord, hosts: [String], message: String) {
         self.obstacle = obstacle
         self.hosts = hosts
-        self.sentence = sentence
+        self.message = message
     }
 }
 

@@ -17,7 +17,7 @@ package enum PhaseWord: String, Codable, Sendable, CaseIterable {
     /// Runs without a watchdog after an emergency disable.
     case unguarded
     /// Stays out by itself: flapping or boot loop.
-    case heldOut = "held-out"
+    case quarantined = "quarantined"
     /// The pool is disabled and this host disarmed.
     case disabled
 
@@ -31,7 +31,7 @@ package enum PhaseWord: String, Codable, Sendable, CaseIterable {
         case .left: self = .left
         case .fenced: self = .fenced
         case .unguarded: self = .unguarded
-        case .heldOut: self = .heldOut
+        case .quarantined: self = .quarantined
         case .disabled: self = .disabled
         }
     }
@@ -215,16 +215,16 @@ package enum LeaseGroundWord: String, Codable, Sendable, CaseIterable {
 package enum JoinObstacleWord: String, Codable, Sendable, CaseIterable {
     /// The statefile cannot be read or written ([JOIN-2]).
     case noStatefile = "no-statefile"
-    /// Writes of former lives may still land ([VIEW-3]).
-    case quarantine
+    /// Writes of former incarnations may still land ([VIEW-3]).
+    case lateWriteWait
     /// Not heard by, or does not hear, some storage-live members.
     case notHeard = "not-heard"
     /// The pool enables only when more hosts have joined ([JOIN-3]).
     case waitingForHosts = "waiting-for-hosts"
     /// Members of the last view are not certified dead ([JOIN-4]).
     case notCertified = "not-certified"
-    /// Held out by itself ([FAULT-7], [FAULT-8]).
-    case heldOut = "held-out"
+    /// Quarantined by itself ([FAULT-7], [FAULT-8]).
+    case quarantined = "quarantined"
     case poolDisabled = "pool-disabled"
     /// The watchdog could not be opened.
     case watchdog
@@ -233,9 +233,9 @@ package enum JoinObstacleWord: String, Codable, Sendable, CaseIterable {
     /// The host's version is older than the pool's protocol version ([VIEW-7]).
     case olderVersion = "older-version"
     /// Another host runs under this host's name ([INC-2]).
-    case otherLife = "other-life"
-    /// An earlier life of this host may still be running ([INC-2]).
-    case earlierLife = "earlier-life"
+    case otherIncarnation = "other-incarnation"
+    /// An earlier incarnation of this host may still be running ([INC-2]).
+    case earlierIncarnation = "earlier-incarnation"
 }
 
 /// How a row of the statefile was read, as named on the wire.

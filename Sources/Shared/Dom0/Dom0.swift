@@ -5,7 +5,7 @@ package import PoolModel
 /// XAPI's files and programs in Xen's control domain.
 package enum Dom0 {
     package static let configuration = "/etc/xensource/xhad.conf"
-    /// The name of Holdfast's optional settings, in the folder of `xhad.conf`.
+    /// The name of Holdfast's optional settings, in the directory of `xhad.conf`.
     package static let extrasName = "holdfast.toml"
     /// The pool secret; XAPI does not change it while HA is on.
     package static let poolSecret = "/etc/xensource/ptoken"
@@ -124,7 +124,7 @@ package enum Dom0 {
 
     /// The device of `xen_wdt`, if it is loaded; a hardware watchdog may have taken /dev/watchdog.
     package static func xenWatchdog(sysfs: String = "/sys/class/watchdog") -> String? {
-        let name = (try? Folder.names(in: sysfs))?.first {
+        let name = (try? Directory.names(in: sysfs))?.first {
             SmallFile.firstLine(of: "\(sysfs)/\($0)/identity").flatMap(WatchdogDriver.of)?.module == "xen_wdt"
         }
         return name.map { "/dev/" + $0 }

@@ -33,11 +33,11 @@ package enum Outbox {
 
     /// One file for each message, oldest first.
     package static var files: [OwnFile] {
-        ((try? Folder.names(in: directory)) ?? []).filter { !$0.hasPrefix(".") }.sorted().map(file)
+        ((try? Directory.names(in: directory)) ?? []).filter { !$0.hasPrefix(".") }.sorted().map(file)
     }
 
     package static func add(_ message: XAPIMessage) throws {
-        try Folder.make(directory)
+        try Directory.make(directory)
         for old in files.dropLast(limit - 1) { try SmallFile.remove(old.path) }
         let line = String(decoding: message.text.utf8.map { max($0, 0x20) }, as: UTF8.self)
         try file("\(WallClock.nanosecondsSince1970)").write([

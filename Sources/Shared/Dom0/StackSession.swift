@@ -104,7 +104,7 @@ package enum StackSession {
 
     /// Takes a lock, which lasts as long as the descriptor; fails if another process holds it.
     package static func lock(_ name: String) throws(SystemError) -> Descriptor {
-        try Folder.make(directory)
+        try Directory.make(directory)
         let path = "\(directory)/\(name).lock"
         let file = try Descriptor.open(path, [.write, .create])
         try file.lock(path: path)

@@ -34,11 +34,11 @@ extension Condition.Kind {
             headline: Headline("This host is not protected", .bad)
         ),
         Self(
-            .ownHoldOut,
+            .ownQuarantine,
             .error,
             "{host} stays out of the pool by itself, because it has failed too often",
             consequence: "It takes no VMs.",
-            remedy: "Repair the cause, then run 'holdfast host clear-hold-out' on {host}.",
+            remedy: "Repair the cause, then run 'holdfast host clear-quarantine' on {host}.",
             headline: Headline("This host is not protected", .bad)
         ),
         Self(
@@ -218,11 +218,11 @@ extension Condition.Kind {
             remedy: "Wait a moment; if this stays, run 'holdfast status' on {host}."
         ),
         Self(
-            .hostHeldOut,
+            .hostQuarantined,
             .error,
             "{host} stays out of the pool by itself, because it has failed too often",
             consequence: "It takes no VMs.",
-            remedy: "Repair the cause, then run 'holdfast host clear-hold-out' on {host}."
+            remedy: "Repair the cause, then run 'holdfast host clear-quarantine' on {host}."
         ),
         Self(
             .majorityWait,
@@ -742,7 +742,7 @@ extension Condition.Kind {
             remedy: "Connect the port and turn it on, or correct 'interfaces'."
         ),
         Self(
-            .witnessUnheard,
+            .pingTargetUnheard,
             .warning,
             "heartbeat network {network}: ping target {target} has not answered since the daemon's start",
             consequence: "The ping target does not count in a partition.",
@@ -1135,7 +1135,7 @@ extension Condition.Kind {
             alert: .general
         ),
         Self(
-            .vmInLine,
+            .vmQueued,
             .pending,
             "{vm} {state}, as planned",
             consequence: "It starts when its turn has come.",
@@ -1155,7 +1155,7 @@ extension Condition.Kind {
             "no other host would restart {vm} if {place} failed: {disk} is a local disk",
             consequence: "The VM is not protected.",
             remedy:
-                "Move it to shared storage with 'holdfast vm move-disk {vm} --to FOLDER'. Without such storage,"
+                "Move it to shared storage with 'holdfast vm move-disk {vm} --to DIRECTORY'. Without such storage,"
                 + " use '--mirror HOST --volume-group GROUP' instead.",
             alert: Alert(.vmAtRisk)
         ),
@@ -1189,7 +1189,7 @@ extension Condition.Kind {
             .mirrorUnused,
             .note,
             "no VM of the pool uses the mirror {disk}",
-            consequence: "It takes room on two hosts.",
+            consequence: "It takes space on two hosts.",
             remedy: "Delete it with '{command}'.",
             command: "holdfast mirror remove {disk}"
         ),
@@ -1199,7 +1199,7 @@ extension Condition.Kind {
             "{host} cannot take a new mirror: {reason}",
             consequence: "No local disk can be mirrored to or from this host.",
             remedy:
-                "A mirror needs the kernel's DRBD 8.4, drbd-utils, lvm2 and a volume group with free room."
+                "A mirror needs the kernel's DRBD 8.4, drbd-utils, lvm2 and a volume group with free space."
         ),
         Self(
             .mirrorSharedLink,
@@ -1283,7 +1283,7 @@ extension Condition.Kind {
             .error,
             "the pool can tolerate {most}, but is set to tolerate {wanted}{reason}",
             consequence: "Some protected VMs would stay down after a host failure.",
-            remedy: "See what would make room with '{command}'.",
+            remedy: "See what would free capacity with '{command}'.",
             command: "holdfast pool status",
             alert: Alert(
                 .overcommitted,
@@ -1294,9 +1294,9 @@ extension Condition.Kind {
         Self(
             .noCapacity,
             .error,
-            "the pool has no room to lose another host",
+            "the pool has no capacity to lose another host",
             consequence: "Some protected VMs would stay down after a host failure.",
-            remedy: "See what would make room with '{command}'.",
+            remedy: "See what would free capacity with '{command}'.",
             command: "holdfast pool status"
         ),
         Self(
@@ -1308,7 +1308,7 @@ extension Condition.Kind {
             headline: Headline("No VM is protected yet", .info)
         ),
         Self(
-            .noRoomReserved,
+            .noCapacityReserved,
             .note,
             "no memory is reserved for host failures",
             consequence: "New VMs can take the memory that a failover needs.",
@@ -1338,7 +1338,7 @@ extension Condition.Kind {
             remedy: "Repair the hosts, or correct the VM with 'virsh edit' on its home."
         ),
         Self(
-            .vmInDoubt,
+            .vmBlocked,
             .warning,
             "it is not started without the operator: {reason}",
             consequence: "The VM is not started, also not after a host failure.",
@@ -1351,7 +1351,7 @@ extension Condition.Kind {
             "it cannot restart everywhere: {reason}",
             consequence: "The VM cannot restart on that host.",
             remedy:
-                "Give the host what it lacks. For a local disk, run 'holdfast vm move-disk {vm} --to FOLDER'."
+                "Give the host what it lacks. For a local disk, run 'holdfast vm move-disk {vm} --to DIRECTORY'."
         ),
         Self(
             .vmCannotMigrate,

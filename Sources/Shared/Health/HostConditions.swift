@@ -82,7 +82,7 @@ private struct HostConditions {
         let state: String
         switch report.phase {
         case .member: return found
-        case .heldOut: return found + [Condition(.ownHoldOut, own)]
+        case .quarantined: return found + [Condition(.ownQuarantine, own)]
         case .unguarded: return found + [Condition(.hostUnguarded, own)]
         case .left where report.isUnderXAPI != true: return found + [Condition(.left, own)]
         case .left: state = "has left the pool, and is not armed"
@@ -91,7 +91,7 @@ private struct HostConditions {
         case .fenced: state = "has fenced itself"
         case .disabled: state = "is not armed"
         }
-        let reason = report.joinObstacle.map { ". \($0.sentence)" } ?? ""
+        let reason = report.joinObstacle.map { ". \($0.message)" } ?? ""
         return found + [Condition(.notMember, own, ["state": state + reason])]
     }
 
@@ -104,7 +104,8 @@ private struct HostConditions {
         }
         for host in report.hosts
         where host.standing == .member && host.isStorageLive && host.cannotPromise == true {
-            let cause = (host.isOwn ? report.statefile.quarantine : nil) ?? "'holdfast status' there says why"
+            let cause =
+                (host.isOwn ? report.statefile.lateWriteWait : nil) ?? "'holdfast status' there says why"
             found.append(Condition(.noLeaseHelp, .host(host.name), ["cause": cause]))
         }
         if let obstacle = report.gate?.obstacle, obstacle.kind != .xapi {
@@ -127,7 +128,7 @@ private struct HostConditions {
                 + [hang].compactMap { $0.map { Condition(.statefileHangs, own, ["error": $0]) } }
         }
         // A host that still waits to join has not lost the statefile; so far it only reads.
-        let isWaiting = report.joinObstacle?.obstacle == .earlierLife || report.secondsToJoin != nil
+        let isWaiting = report.joinObstacle?.obstacle == .earlierIncarnation || report.secondsToJoin != nil
         guard statefile.error != nil || !isWaiting, report.phase != .left else { return [] }
         var error = statefile.error ?? "it has not answered lately"
         // Do not repeat the long address.
@@ -213,7 +214,7 @@ private struct HostConditions {
         let subject = Condition.Subject.host(host.name)
         return switch HostState(of: host, in: report, managers, hasReported: false) {
         case .inMaintenance: nil
-        case .heldOut: Condition(.hostHeldOut, subject)
+        case .quarantined: Condition(.hostQuarantined, subject)
         case .joining: Condition(.hostJoining, subject)
         case .unguarded: Condition(.hostUnguarded, subject)
         case let state: Condition(.hostAbsent, subject, ["state": state.rawValue])

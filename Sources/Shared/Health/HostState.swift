@@ -13,7 +13,7 @@ package enum HostState: String, Sendable {
     case left = "out of the pool"
     case off
     case joining
-    case heldOut = "staying out"
+    case quarantined = "staying out"
     case resetting
     case leaving
     case beingStopped = "being stopped"
@@ -48,7 +48,7 @@ package enum HostState: String, Sendable {
         case .ok: .good
         case .unknown, .inMaintenance, .enteringMaintenance, .leaving, .answering: .info
         case .disarming, .notArmed, .left, .joining, .withoutStorage, .linkDown, .managerSilent: .warning
-        case .unguarded, .notAnswering, .off, .heldOut, .resetting, .beingStopped, .notHeard: .bad
+        case .unguarded, .notAnswering, .off, .quarantined, .resetting, .beingStopped, .notHeard: .bad
         }
     }
 
@@ -65,7 +65,7 @@ package enum HostState: String, Sendable {
         }
         switch host.phase {
         case .empty, .joining, .disabled: return .joining
-        case .heldOut: return .heldOut
+        case .quarantined: return .quarantined
         case .fenced: return .resetting
         case .leaving: return .leaving
         case .member, .left, .unguarded: break

@@ -1,7 +1,7 @@
 package import DaemonAPI
 
 extension StatusReport {
-    package func isHeldOut(_ host: HostReport) -> Bool { host.phase == .heldOut && sees(host) }
+    package func isQuarantined(_ host: HostReport) -> Bool { host.phase == .quarantined && sees(host) }
 
     /// The newest view that any host shows.
     package var newestEpochShown: UInt64 { hosts.map(\.epoch).max() ?? 0 }
@@ -17,7 +17,7 @@ extension StatusReport {
         let isAwaited = joinObstacle?.obstacle == .notCertified && !membersElsewhere.isEmpty
         let margin = isAwaited ? 30_000 : 10_000
         let left = (timing.largestCertainlyDeadMilliseconds + margin - daemonAgeMilliseconds) / 1000
-        let waits = isAwaited || [nil, .earlierLife, .quarantine].contains(joinObstacle?.obstacle)
+        let waits = isAwaited || [nil, .earlierIncarnation, .lateWriteWait].contains(joinObstacle?.obstacle)
         return [.empty, .joining].contains(phase) && waits && statefile.error == nil && left > 0 ? left : nil
     }
 

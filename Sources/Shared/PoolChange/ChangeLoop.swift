@@ -132,7 +132,7 @@ package final class ChangeLoop {
         guard !isInForce else { return _ = port.request(.configured(current.id)) }
         guard status.isMember else {
             // A host that has left stays out until its next start, which uses the new configuration.
-            if [.empty, .joining, .heldOut, .disabled].contains(status.phase) {
+            if [.empty, .joining, .quarantined, .disabled].contains(status.phase) {
                 port.restart()
             }
             return
@@ -140,7 +140,7 @@ package final class ChangeLoop {
         let earlier = status.view.members.filter { $0 < own }
         // Do not restart while a portal is down or a removed host is in the view. A new daemon knows only the
         // certificates that a view carries ([CONF-6]).
-        guard !port.isPortalDown || mutation.restartIntoQuarantine else { return }
+        guard !port.isPortalDown || mutation.restartIntoLateWriteWait else { return }
         let keepsCertificates = status.view.removed.isEmpty || mutation.restartForgetsCertificate
         if status.view.configuration == current.id, status.isCalm, keepsCertificates,
             earlier.allSatisfy({ status.peers[$0].hasSettled })

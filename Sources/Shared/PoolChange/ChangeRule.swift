@@ -202,7 +202,7 @@ package enum ChangeRule {
             host.row = row
             next.hosts.removeAll { $0.row == row }
         } else if next.rowsUsed < next.room {
-            // A row that was never used has no earlier life to wait for ([INC-2]).
+            // A row that was never used has no earlier incarnation to wait for ([INC-2]).
             host.row = next.rowsUsed
             next.rowsUsed += 1
         } else if let row = next.vacant.first {

@@ -1,7 +1,7 @@
 import Glibc
 import LinuxPlatform
 
-/// A failed request to Ceph, whose message names the command that mends it.
+/// A failed request to Ceph, whose message names the command that repairs it.
 package struct CephError: Error, Codable, Hashable, Sendable, CustomStringConvertible {
     /// The numbers are part of `ObjectAnswer`.
     package enum Kind: Int32, Codable, Sendable {

@@ -18,7 +18,7 @@ package enum CephReply<Answer: Codable & Sendable>: Codable, Sendable {
 
 /// The only program that links Ceph's libraries (decision 0195).
 package enum CephProgram {
-    /// The program's path, in a build folder or an installation; throws if it is not installed.
+    /// The program's path, in a build directory or an installation; throws if it is not installed.
     package static func path() throws(CephError) -> String {
         let places = ["holdfast-ceph", "../libexec/holdfast/holdfast-ceph"].map(OwnProgram.sibling)
         guard let path = places.first(where: SmallFile.exists) else {

@@ -46,7 +46,7 @@ package struct LogicalVolume: Hashable, Sendable {
     /// The volume that `path` names or links to, by a list that is at most `age` old; nil for any other file.
     package static func at(_ path: String, age: TimeSpan = .seconds(10)) throws(ToolFailure) -> LogicalVolume?
     {
-        let links = sequence(first: path, next: Folder.target(ofLink:)).prefix(8).map(plain)
+        let links = sequence(first: path, next: Directory.target(ofLink:)).prefix(8).map(plain)
         // A device of multipath or Ceph must not depend on `lvs`, which any disk of the host can hang.
         if links.count > 1, let device = links.last?.split(separator: "/").last,
             SmallFile.exists("/sys/class/block/\(device)"),
@@ -55,7 +55,7 @@ package struct LogicalVolume: Hashable, Sendable {
             return nil
         }
         let names = links.filter { name in
-            // Other devices have no folder in /dev, or one of udev's.
+            // Other devices have no directory in /dev, or one of udev's.
             let parts = name.split(separator: "/")
             return name.hasPrefix("/dev/")
                 && (parts.count == 3 && parts[1] != "shm" || name.hasPrefix("/dev/disk/by-id/dm-"))

@@ -38,15 +38,15 @@ struct ModuleParameters: Sendable {
 
     // MARK: modprobe
 
-    private static let folders = [
+    private static let directories = [
         "/etc/modprobe.d", "/run/modprobe.d", "/usr/lib/modprobe.d", "/lib/modprobe.d",
     ]
 
     private func configured(_ name: String, _ module: String) -> ModuleParameter? {
-        for folder in ModuleParameters.folders {
-            let files = ((try? Folder.names(in: root + folder)) ?? []).filter { $0.hasSuffix(".conf") }
+        for directory in ModuleParameters.directories {
+            let files = ((try? Directory.names(in: root + directory)) ?? []).filter { $0.hasSuffix(".conf") }
             for file in files.sorted() {
-                let path = folder + "/" + file
+                let path = directory + "/" + file
                 let text =
                     (try? SmallFile.read(root + path)).map { String(decoding: $0, as: UTF8.self) } ?? ""
                 for line in text.split(separator: "\n") {

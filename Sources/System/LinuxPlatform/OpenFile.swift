@@ -15,7 +15,7 @@ package struct OpenFile: Hashable, Sendable {
     package static func all(of pid: Int32) -> [OpenFile] {
         numbers(of: pid).compactMap { number in
             let link = "/proc/\(pid)/fd/\(number)"
-            return Folder.target(ofLink: link).map { path in
+            return Directory.target(ofLink: link).map { path in
                 let isReadWrite = path.hasPrefix("/") && accessMode(of: number, pid) == 2
                 return OpenFile(path: path, link: link, isReadWrite: isReadWrite)
             }
@@ -24,7 +24,7 @@ package struct OpenFile: Hashable, Sendable {
 
     /// The numbers of a process's descriptors.
     package static func numbers(of pid: Int32) -> [String] {
-        (try? Folder.names(in: "/proc/\(pid)/fd")) ?? []
+        (try? Directory.names(in: "/proc/\(pid)/fd")) ?? []
     }
 
     /// The two lowest bits of its flags, where 2 is O_RDWR; see proc_pid_fdinfo(5).

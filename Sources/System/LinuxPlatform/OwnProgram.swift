@@ -4,7 +4,7 @@ package enum OwnProgram {
     private static let link = "/proc/self/exe"
 
     private static var path: String {
-        let file = Folder.target(ofLink: link) ?? link
+        let file = Directory.target(ofLink: link) ?? link
         // The XCP-ng bundle starts its loader by hand, and passes the program's full path as its name.
         let isLoader = file.split(separator: "/").last?.hasPrefix("ld-linux") == true
         return isLoader ? CommandLine.arguments[0] : file
@@ -13,7 +13,7 @@ package enum OwnProgram {
     /// The running program: its path if the file still exists, or else the kernel's link.
     package static var running: String { SmallFile.exists(path) ? path : link }
 
-    /// The path of another program in the same folder.
+    /// The path of another program in the same directory.
     package static func sibling(_ name: String) -> String {
         path.split(separator: "/").dropLast().map { "/" + $0 }.joined() + "/" + name
     }

@@ -65,7 +65,7 @@ package enum PhysicalPorts {
         {
             return [active]
         }
-        let names = (try? Folder.names(in: path)) ?? []
+        let names = (try? Directory.names(in: path)) ?? []
         let lower = names.filter { $0.hasPrefix("lower_") }.map { String($0.dropFirst("lower_".count)) }
         return lower.isEmpty && !names.contains("device") ? OpenVSwitch.uplinks(of: interface, root) : lower
     }
@@ -80,7 +80,7 @@ private enum OpenVSwitch {
     private static let program = "/usr/bin/ovs-vsctl"
     private static let database = "/run/openvswitch/db.sock"
     /// How long an answer is reused.
-    private static let answerLife = TimeSpan.seconds(5)
+    private static let answerIncarnation = TimeSpan.seconds(5)
     private static let known = Mutex(Answer())
 
     private struct Answer {
@@ -96,8 +96,10 @@ private enum OpenVSwitch {
     static func uplinks(of port: String, _ root: String) -> [String] {
         known.withLock { known in
             let now = BootClock().now()
-            if now - known.at > answerLife || !known.interfaces.contains(port), SmallFile.exists(database) {
-                let interfaces = Set(((try? Folder.names(in: root)) ?? []) + [port])
+            if now - known.at > answerIncarnation || !known.interfaces.contains(port),
+                SmallFile.exists(database)
+            {
+                let interfaces = Set(((try? Directory.names(in: root)) ?? []) + [port])
                 known = Answer(at: now, interfaces: interfaces, uplinks: survey() ?? known.uplinks)
             }
             return known.uplinks[port] ?? []

@@ -48,7 +48,7 @@ package struct ProcessIdentity: Hashable, Sendable {
 
     /// This user's running processes with this command name; any account can give its own that name.
     package static func all(named name: String) throws(SystemError) -> [ProcessIdentity] {
-        try Folder.names(in: "/proc").compactMap { entry in
+        try Directory.names(in: "/proc").compactMap { entry in
             guard let pid = Int32(entry), SmallFile.firstLine(of: "/proc/\(pid)/comm") == name,
                 user(of: pid) == OwnProcess.user, let state = state(of: pid)
             else { return nil }

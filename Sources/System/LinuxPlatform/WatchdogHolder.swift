@@ -34,7 +34,7 @@ package struct WatchdogHolder: Hashable, Sendable, CustomStringConvertible {
                 WatchdogSysfs.isLegacy(device) || (WatchdogSysfs.isLegacy(status) && path == "/dev/watchdog0")
             if isPair { names.append(status) }
         }
-        let processes = ((try? Folder.names(in: "/proc")) ?? []).compactMap { Int32($0) }
+        let processes = ((try? Directory.names(in: "/proc")) ?? []).compactMap { Int32($0) }
         return owners(
             among: processes.filter { holds($0, names) }.map {
                 WatchdogHolder(process: $0, name: SmallFile.firstLine(of: "/proc/\($0)/comm") ?? "unknown")
@@ -67,11 +67,11 @@ package struct WatchdogHolder: Hashable, Sendable, CustomStringConvertible {
     ///
     /// The check follows only links into /dev, so it never touches a file on a dead server.
     private static func holds(_ process: Int32, _ devices: [FileStatus]) -> Bool {
-        let folder = "/proc/\(process)/fd"
-        for name in (try? Folder.names(in: folder)) ?? [] {
-            let link = folder + "/" + name
+        let directory = "/proc/\(process)/fd"
+        for name in (try? Directory.names(in: directory)) ?? [] {
+            let link = directory + "/" + name
             // The link lacks "/dev" if the device was opened in a mount namespace that is gone.
-            guard let target = Folder.target(ofLink: link),
+            guard let target = Directory.target(ofLink: link),
                 target.hasPrefix("/dev/") || target.hasPrefix("/watchdog")
             else { continue }
             guard let status = try? FileStatus.of(link), status.kind == .character else { continue }

@@ -60,7 +60,7 @@ package enum WholeFile {
         guard renamed == 0 else { throw SystemError("rename", path, result: renamed) }
     }
 
-    /// Brings a file or a folder to the medium.
+    /// Brings a file or a directory to the medium.
     package static func sync(_ path: String) throws(SystemError) {
         try Descriptor.open(path, .read).sync(path: path)
     }

@@ -1,7 +1,7 @@
 /// One line of the kernel's mount table.
 package struct Mount: Sendable {
     /// The absolute path of its mount point.
-    package let folder: String
+    package let directory: String
     /// The type of its file system, such as `ext4` or `fuse.glusterfs`.
     package let type: String
     /// The device numbers that its files have in `stat`.

@@ -32,11 +32,12 @@ package struct MountTable: Sendable {
         }
     }
 
-    /// The mount that has the file or folder at `path`, which must be absolute and free of links.
+    /// The mount that has the file or directory at `path`, which must be absolute and free of links.
     ///
-    /// A mount hides all earlier ones at and below its folder. Only the root can stand anywhere in the table.
+    /// A mount hides all earlier ones at and below its directory. Only the root can stand anywhere in the
+    /// table.
     package func mount(holding path: String) -> Mount? {
-        mounts.last { (path + "/").hasPrefix($0.folder + "/") } ?? mounts.last { $0.folder == "/" }
+        mounts.last { (path + "/").hasPrefix($0.directory + "/") } ?? mounts.last { $0.directory == "/" }
     }
 
     /// Reads one of the kernel's tables of mounts, up to 4 MiB.
@@ -52,7 +53,7 @@ extension Mount {
         func text(_ bytes: UnsafePointer<CChar>?) -> String {
             unsafe bytes.map { unsafe String(cString: $0) } ?? ""
         }
-        folder = unsafe text(mnt_fs_get_target(line))
+        directory = unsafe text(mnt_fs_get_target(line))
         type = unsafe text(mnt_fs_get_fstype(line))
         device = unsafe (hf_mount_major(line), hf_mount_minor(line))
         let pairs = unsafe text(mnt_fs_get_fs_options(line)).split(separator: ",").map { option in

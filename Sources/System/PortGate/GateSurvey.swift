@@ -47,12 +47,14 @@ package struct GateSurvey: Sendable {
 
     /// The ports on which the host's sshd listens, by its configuration and that of its socket unit.
     package static func sshPorts(etc: String = "/etc") -> [UInt16] {
-        let folders = ["ssh/sshd_config.d", "systemd/system/ssh.socket.d", "systemd/system/sshd.socket.d"]
-        let parts = folders.flatMap { folder in
-            ((try? Folder.names(in: "\(etc)/\(folder)")) ?? []).filter { $0.hasSuffix(".conf") }.sorted().map
-            {
-                "\(folder)/\($0)"
-            }
+        let directories = [
+            "ssh/sshd_config.d", "systemd/system/ssh.socket.d", "systemd/system/sshd.socket.d",
+        ]
+        let parts = directories.flatMap { directory in
+            ((try? Directory.names(in: "\(etc)/\(directory)")) ?? []).filter { $0.hasSuffix(".conf") }
+                .sorted().map {
+                    "\(directory)/\($0)"
+                }
         }
         let files = ["ssh/sshd_config", "systemd/system/ssh.socket", "systemd/system/sshd.socket"] + parts
         let lines = files.flatMap { file in
@@ -75,6 +77,8 @@ package struct GateSurvey: Sendable {
         return Set((usual.isEmpty ? [22] : usual) + ports("listenaddress", "listenstream")).sorted()
     }
 
-    private func names(_ folder: String) -> [String] { (try? Folder.names(in: "\(sysfs)/\(folder)")) ?? [] }
+    private func names(_ directory: String) -> [String] {
+        (try? Directory.names(in: "\(sysfs)/\(directory)")) ?? []
+    }
     private func value(_ file: String) -> String? { SmallFile.firstLine(of: "\(sysfs)/\(file)") }
 }

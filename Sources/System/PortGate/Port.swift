@@ -34,9 +34,9 @@ package struct Port: Hashable, Sendable {
     /// Whether the card's send rings are empty; a driver without byte queue limits always shows them as
     /// empty.
     private var areRingsEmpty: Bool {
-        let folder = "/sys/class/net/\(name)/queues"
-        return ((try? Folder.names(in: folder)) ?? []).allSatisfy {
-            SmallFile.firstLine(of: "\(folder)/\($0)/byte_queue_limits/inflight") ?? "0" == "0"
+        let directory = "/sys/class/net/\(name)/queues"
+        return ((try? Directory.names(in: directory)) ?? []).allSatisfy {
+            SmallFile.firstLine(of: "\(directory)/\($0)/byte_queue_limits/inflight") ?? "0" == "0"
         }
     }
 

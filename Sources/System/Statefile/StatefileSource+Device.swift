@@ -61,7 +61,7 @@ extension StatefileSource {
 
     /// Why this host could not use a statefile that is made here; nil if it could.
     ///
-    /// If the file does not exist yet, its folder is enough. It writes nothing, and may hang.
+    /// If the file does not exist yet, its directory is enough. It writes nothing, and may hang.
     package func obstacleToFormatting() -> String? {
         if let cephObstacle { return cephObstacle }
         do throws(StatefileError) {
@@ -72,8 +72,8 @@ extension StatefileSource {
             guard case .cannotOpen(let cause) = error, cause.code == 2 else { return error.description }
             if case .nfs = address { return nil }
             if case .rados = address { return nil }
-            let folder = (address.path ?? "").split(separator: "/").dropLast().joined(separator: "/")
-            return address.path != nil && SmallFile.exists("/" + folder) ? nil : error.description
+            let directory = (address.path ?? "").split(separator: "/").dropLast().joined(separator: "/")
+            return address.path != nil && SmallFile.exists("/" + directory) ? nil : error.description
         }
     }
 }

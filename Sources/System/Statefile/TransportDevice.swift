@@ -16,7 +16,7 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
     package init(_ device: consuming BlockDevice) { block = consume device }
     /// A logical unit.
     package init(_ device: consuming ISCSIDevice) { iscsi = consume device }
-    /// A folder on a server.
+    /// A directory on a server.
     package init(_ device: consuming NFSDevice) { nfs = consume device }
     /// Objects in a Ceph pool.
     package init(_ device: consuming RADOSDevice) { rados = consume device }

@@ -78,9 +78,9 @@ final class Succession: Sendable {
         }
     }
 
-    /// Ends this client once the user's capabilities are mended.
+    /// Ends this client once the user's capabilities are repaired.
     ///
-    /// A session keeps the capabilities that it began with, so only a new client can use the mended ones.
+    /// A session keeps the capabilities that it began with, so only a new client can use the repaired ones.
     private func endIfMended() {
         sleep(5)
         let survey = CephPoolSurvey(login: objects.ceph.login, pool: objects.pool)

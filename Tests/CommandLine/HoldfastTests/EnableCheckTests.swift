@@ -15,7 +15,7 @@ struct EnableCheckTests {
         status.joinObstacle = JoinObstacleReport(
             obstacle: .poolDisabled,
             hosts: [],
-            sentence: "The pool is disabled."
+            message: "The pool is disabled."
         )
         status.version = "1.0"
         var report = HostListReport()

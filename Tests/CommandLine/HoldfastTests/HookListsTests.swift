@@ -38,7 +38,7 @@ final class HookListsTests {
         let disk = GuardedDisks.Disk(DiskKey(disk ?? root + "/disk", on: 1, file: file), use: use, vm: "db")
         try JSONEncoder().encode(GuardedDisks(host: 0, all: [disk])).write(to: URL(filePath: root + "/disks"))
         let text = "<domain><devices><disk>\(source.replacing("@", with: root))</disk></devices></domain>"
-        return HookLists(folder: root).finding(about: HookDomain(text), uuid: "u2")
+        return HookLists(directory: root).finding(about: HookDomain(text), uuid: "u2")
     }
 
     @Test(
@@ -89,7 +89,7 @@ final class HookListsTests {
         #expect(try finding("<source pool='nowhere' volume='a'/>") != .unrelated)
         #expect(try finding("<source") != .unrelated)
         try write("", as: "disks")
-        #expect(HookLists(folder: root).finding(about: HookDomain("<domain/>"), uuid: "u2") != .unrelated)
+        #expect(HookLists(directory: root).finding(about: HookDomain("<domain/>"), uuid: "u2") != .unrelated)
     }
 
     @Test("a volume is found through the file of its storage pool")
@@ -98,6 +98,6 @@ final class HookListsTests {
             "<poolstate><pool type='netfs'><target><path>/srv</path></target></pool></poolstate>",
             as: "nas.xml"
         )
-        #expect(HookDomain.path(of: "volume nas/a.img", folders: [root]) == "/srv/a.img")
+        #expect(HookDomain.path(of: "volume nas/a.img", directories: [root]) == "/srv/a.img")
     }
 }

@@ -27,7 +27,7 @@ struct OverviewTests {
                 level: "info",
                 name: "started",
                 messageID: "",
-                sentence: "",
+                message: "",
                 fields: [:]
             )
         ]
@@ -123,13 +123,17 @@ struct OverviewTests {
     @Test("a host that waits after its boot blames neither its storage nor the operator")
     mutating func booting() {
         (report.phase, report.statefile.isLive, report.daemonAgeMilliseconds) = (.empty, false, 3000)
-        report.joinObstacle = JoinObstacleReport(obstacle: .earlierLife, hosts: [], sentence: "It waits.")
+        report.joinObstacle = JoinObstacleReport(
+            obstacle: .earlierIncarnation,
+            hosts: [],
+            message: "It waits."
+        )
         #expect(overview.headline == "This host is joining")
         #expect(overview.advice.map(\.message) == ["Wait: it joins by itself, usually within 18 s."])
         report.joinObstacle?.obstacle = .notCertified
         report.daemonAgeMilliseconds = 25_000
         #expect(overview.headline == "This host is joining")
-        report.joinObstacle?.obstacle = .earlierLife
+        report.joinObstacle?.obstacle = .earlierIncarnation
         report.daemonAgeMilliseconds = 60_000
         #expect(overview.tone == .bad && overview.problems == ["This host has not joined yet. It waits."])
         report.statefile.error = "no route"
@@ -175,8 +179,8 @@ struct OverviewTests {
             began: TimeRange(38_770, 38_772)
         )
         (outage.hostOffAt, outage.ended, outage.nextHost) = (38_792, TimeRange(38_792, 38_793), "lab2")
-        pool.ledger = LedgerReport()
-        pool.ledger?.outages = [outage]
+        pool.history = PoolHistoryReport()
+        pool.history?.outages = [outage]
         #expect(
             overview.incident == start + " After 21 s the pool went on without it. web restarted on lab2."
         )
@@ -184,7 +188,7 @@ struct OverviewTests {
         #expect(!row.contains("member") && !row.contains("ok"))
     }
 
-    @Test("a host that has seen the reset dates a lost disk as the ledger does")
+    @Test("a host that has seen the reset dates a lost disk as the history does")
     mutating func lostDisk() throws {
         let event = try #require(pool.events.last)
         func instant(_ seconds: Int64) -> Int64 {
@@ -196,14 +200,14 @@ struct OverviewTests {
         var loss = LossReport()
         (loss.index, loss.fence, loss.lastSignAtNanoseconds) = (2, .guestDiskLost, instant(38_780))
         (loss.noticedAtNanoseconds, loss.certifiedAtNanoseconds) = (instant(38_785), instant(38_792))
-        (pool.ledger, pool.losses) = (LedgerReport(), [loss])
-        pool.ledger?.outages = [outage]
+        (pool.history, pool.losses) = (PoolHistoryReport(), [loss])
+        pool.history?.outages = [outage]
         #expect(overview.incident?.hasPrefix("At \(clock(38_741)), lab3 lost the storage of a VM") == true)
     }
 
     @Test("a loss that was over before the next one is not part of its story", arguments: [38_730, 38_775])
     mutating func separateIncidents(firstEnd: Int64) {
-        pool.ledger = LedgerReport()
+        pool.history = PoolHistoryReport()
         for (vm, host, began, ended) in [("db", "lab2", 38_710, firstEnd), ("web", "lab3", 38_770, 38_790)]
             as [(String, String, Int64, Int64)]
         {
@@ -215,7 +219,7 @@ struct OverviewTests {
                 began: TimeRange(began, began)
             )
             (outage.hostOffAt, outage.ended, outage.nextHost) = (ended, TimeRange(ended, ended), "lab1")
-            pool.ledger?.outages.append(outage)
+            pool.history?.outages.append(outage)
         }
         #expect(overview.incident?.contains("lab3 stopped answering at \(clock(38_770))") == true)
         #expect(overview.incident?.contains("lab2") == (firstEnd > 38_770))
@@ -231,8 +235,8 @@ struct OverviewTests {
             began: TimeRange(38_770, 38_772)
         )
         (outage.ended, outage.nextHost) = (TimeRange(38_774, 38_776), "lab3")
-        pool.ledger = LedgerReport()
-        pool.ledger?.outages = [outage]
+        pool.history = PoolHistoryReport()
+        pool.history?.outages = [outage]
         #expect(
             overview.incident
                 == "web was down for 4 s, beginning at \(clock(38_771)): it crashed on lab3; restarted on lab3."
@@ -241,7 +245,7 @@ struct OverviewTests {
 
     @Test("a host tells of its own failure, although it ran no VM")
     mutating func ownFailure() {
-        pool.events[0].name = "former-life"
+        pool.events[0].name = "former-incarnation"
         #expect(overview.incident == "lab1 came back from its latest failure at \(clock(38_700)).")
     }
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Config
+import FoundationEssentials
 import PoolChange
 import Testing
 
@@ -15,6 +16,14 @@ struct ReferenceTests {
         }
         #expect(Set(commands.map(\.words)).symmetricDifference(CommandAnswers.all.keys) == [])
         for (words, answers) in CommandAnswers.all { _ = try JSONSchema(title: words, answers: answers) }
+    }
+
+    @Test("the committed page is current")
+    func page() throws {
+        let path = #filePath.split(separator: "/Tests/").dropLast().joined(separator: "/Tests/")
+        let committed = try String(contentsOfFile: path + "/docs/reference/settings.md", encoding: .utf8)
+        let isCurrent = committed == Reference.page + "\n"
+        #expect(isCurrent, "run 'make docs', and commit docs/reference/settings.md")
     }
 
     @Test("a schema has the types, the words and the fields that are always there")

@@ -41,7 +41,7 @@ struct StatefileTests {
             roundCount: 1,
             authenticator: &authenticator
         )
-        // The folder for temporary files may be one that refuses O_DIRECT.
+        // The directory for temporary files may be one that refuses O_DIRECT.
         return report.problems.filter { $0 != .cached }
     }
 

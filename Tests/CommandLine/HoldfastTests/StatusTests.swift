@@ -77,7 +77,7 @@ struct StatusTests {
     @Test("a host that adopted no view does not claim to know the pool's state")
     func outsideOfThePool() {
         var report = SampleReports.healthy()
-        report.phase = .heldOut
+        report.phase = .quarantined
         report.epoch = 0
         report.poolState = .enabling
         report.hosts[1].epoch = 7

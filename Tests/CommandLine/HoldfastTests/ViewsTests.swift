@@ -72,8 +72,8 @@ struct ViewsTests {
             "it has no message of its own"
         )
         for (name, view) in views {
-            let sentence = condition.text(for: name == "XAPI" ? condition.subject.name : nil)
-            #expect(view.text.lowercased().contains(sentence.lowercased()), "\(name)")
+            let message = condition.text(for: name == "XAPI" ? condition.subject.name : nil)
+            #expect(view.text.lowercased().contains(message.lowercased()), "\(name)")
             #expect(condition.remedy.isEmpty || view.text.contains(condition.remedy), "\(name)")
             #expect(view.severity ?? condition.severity.rawValue == condition.severity.rawValue, "\(name)")
             try expectPlain(view.text)
@@ -83,7 +83,9 @@ struct ViewsTests {
     @Test("the causes in the history are in an operator's words")
     func causes() throws {
         for cause in HostFailure.Cause.allCases {
-            try expectPlain(HostFailure(host: "lab2", life: 1, cause: cause, began: TimeRange(0, 0)).story)
+            try expectPlain(
+                HostFailure(host: "lab2", incarnation: 1, cause: cause, began: TimeRange(0, 0)).story
+            )
         }
     }
 

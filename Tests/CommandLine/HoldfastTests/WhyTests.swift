@@ -49,13 +49,13 @@ struct WhyTests {
         )
     }
 
-    @Test("a removed host is reported with view, rule, certificate, figures and last words")
+    @Test("a removed host is reported with view, rule, certificate, figures and fence reason")
     func removed() {
         var report = SampleReports.healthy()
         report.hosts[2].standing = .removed
         report.hosts[2].removedFor = .silent
         report.hosts[2].removedIn = 4
-        report.hosts[2].lastWords = "fenced itself: it reached neither its storage nor enough hosts"
+        report.hosts[2].fenceReason = "fenced itself: it reached neither its storage nor enough hosts"
         var certificate = CertificateReport(index: 0, host: "", number: 0, clause: .leaseExpiry, by: "lab1")
         certificate.number = 2
         certificate.clause = .leaseExpiry
@@ -73,7 +73,7 @@ struct WhyTests {
         #expect(["[", "view", "Incarnation", "slot"].allSatisfy { !plain.contains($0) })
         #expect(text.contains("[DEAD-1]: no sign of life for 11.5 s, 11.0 s had to pass."))
         #expect(text.contains("Certified 8.5 s ago by lab1."))
-        #expect(text.contains("Its last words: \"fenced itself"))
+        #expect(text.contains("Its fence reason: \"fenced itself"))
     }
 
     @Test("a removed host without a certificate is reported as not dead yet, with the bound")
@@ -86,10 +86,10 @@ struct WhyTests {
     }
 
     @Test("the other hosts say why a host stays out, and how to let it in")
-    func heldOut() {
+    func quarantined() {
         var report = SampleReports.healthy()
-        (report.hosts[2].standing, report.hosts[2].phase) = (.absent, .heldOut)
-        let advice = "run 'holdfast host clear-hold-out' on lab3"
+        (report.hosts[2].standing, report.hosts[2].phase) = (.absent, .quarantined)
+        let advice = "run 'holdfast host clear-quarantine' on lab3"
         #expect(explanation(report, 2, isVerbose: false).contains(advice))
         #expect(Overview(report, PoolPicture()).advice.contains { $0.message.contains(advice) })
     }

@@ -11,7 +11,7 @@ import Testing
 @testable import Control
 @testable import DaemonRuntime
 
-/// The keeper with a folder of its own and the ring of a host that lives.
+/// The keeper with a directory of its own and the ring of a host that lives.
 private final class FlightStoreBench: Sendable {
     let directory: String
     let isFencing = Atomic<Bool>(false)
@@ -20,7 +20,7 @@ private final class FlightStoreBench: Sendable {
     let log = DaemonLog(queue: LogQueue {}, history: EventHistory(), host: "lab1")
 
     /// A keeper that writes by `write`; nil: to the disk.
-    init(limit: Int = 8, timeout: TimeSpan = .seconds(120), write: FlightFolder.Writing? = nil) throws {
+    init(limit: Int = 8, timeout: TimeSpan = .seconds(120), write: FlightDirectory.Writing? = nil) throws {
         let directory = FileManager.default.temporaryDirectory.path() + "keeper-\(UUID().uuidString)"
         self.directory = directory
         let world = try LoopWorld(
@@ -32,12 +32,12 @@ private final class FlightStoreBench: Sendable {
         let ring = try #require(world.hosts[0].flight)
         #expect(ring.contents().count > 1)
         waker = try Waker()
-        let folder =
-            write.map { FlightFolder(directory: directory, limit: limit, write: $0) }
-            ?? FlightFolder(directory: directory, limit: limit)
+        let flights =
+            write.map { FlightDirectory(directory: directory, limit: limit, write: $0) }
+            ?? FlightDirectory(directory: directory, limit: limit)
         store = try FlightStore(
             ring: ring,
-            folder: folder,
+            directory: flights,
             own: HostIndex(0),
             hostNames: ["lab1", "lab2"],
             log: log,
@@ -159,7 +159,7 @@ struct FlightStoreTests {
         reader.start()
         eventually("the failure is told") {
             bench.log.history.report(since: 0, limit: nil).events.contains {
-                $0.sentence.hasPrefix("the flight recording could not be saved: ")
+                $0.message.hasPrefix("the flight recording could not be saved: ")
             }
         }
     }

@@ -14,20 +14,20 @@ import Testing
 /// A host's own record that its pool moved, and the statefile that the configuration names.
 @Suite("A record of a move overrides the configured statefile")
 final class FollowedMoveTests {
-    private let folder = "/tmp/holdfast-followed-\(KernelRandom.bits64())"
-    private var former: String { folder + "/former" }
-    private var next: String { folder + "/next" }
+    private let directory = "/tmp/holdfast-followed-\(KernelRandom.bits64())"
+    private var former: String { directory + "/former" }
+    private var next: String { directory + "/next" }
     private let keys: LiveKeys
     private static let key = "6b1f0d53c2a97e48f5e01b7c3d8a26940f7be2c15d3869a4e7f01c2b5a9d8e36"
 
     init() throws {
-        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+        try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
         keys = LiveKeys(
             try #require(KeySet(current: PoolKeys(text: FollowedMoveTests.key).current, previous: nil))
         )
     }
 
-    deinit { try? FileManager.default.removeItem(atPath: folder) }
+    deinit { try? FileManager.default.removeItem(atPath: directory) }
 
     private var authenticator: HMACAuthenticator {
         HMACAuthenticator(current: keys.value.current, previous: nil)
@@ -48,12 +48,12 @@ final class FollowedMoveTests {
             [statefile]
             path = "\(former)"
             [paths]
-            state-directory = "\(folder)"
-            run-directory = "\(folder)"
+            state-directory = "\(directory)"
+            run-directory = "\(directory)"
             """
         let settings = try DaemonSettings(toml: toml, file: "h.toml")
         let record = CurrentStatefile(configured: former, address: .path(next), sinceUnixSeconds: 0)
-        try record.write(in: folder)
+        try record.write(in: directory)
         let log = DaemonLog(queue: LogQueue {}, history: EventHistory(), host: "lab1")
         var search = StatefileSearch(settings, log: log)
         var authenticator = authenticator

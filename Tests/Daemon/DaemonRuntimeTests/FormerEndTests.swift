@@ -10,11 +10,11 @@ import Testing
 @Suite struct FormerEndTests {
     private let old = BootID(1)
     private let present = BootID(2)
-    private let nowhere = FlightFolder(directory: "/nonexistent", limit: 8)
+    private let nowhere = FlightDirectory(directory: "/nonexistent", limit: 8)
 
     private func end(
         _ former: PersistedIncarnation?,
-        _ recordings: FlightFolder? = nil,
+        _ recordings: FlightDirectory? = nil,
         _ note: (inout ReturnRecord) -> Void
     ) -> FormerEnd? {
         var returns = ReturnRecord()
@@ -22,26 +22,26 @@ import Testing
         return FormerEnd(former, presentBoot: present, returns: returns, recordings: recordings ?? nowhere)
     }
 
-    @Test func aFenceIsReportedWithItsLastWords() throws {
+    @Test func aFenceIsReportedWithItsFenceReason() throws {
         let seven = IncarnationNumber(7)
         let former = PersistedIncarnation(boot: old, number: seven, mark: .spent)
         let found = try #require(end(former) { $0.recordSelfFence(seven, at: 1000) })
         let record = found.record(
-            lastWords: "fenced itself at 2026-01-31T12:00:00Z: the operator asked for it"
+            fenceReason: "fenced itself at 2026-01-31T12:00:00Z: the operator asked for it"
         )
         #expect(
-            record.sentence.contains(
-                "in membership 7, this host fenced itself; its last words: fenced itself at"
+            record.message.contains(
+                "in incarnation 7, this host fenced itself; its fence reason: fenced itself at"
             )
         )
         #expect(record.fields["REASON"] == "fenced")
-        #expect(found.record(lastWords: "").sentence.hasSuffix("it left no last words"))
+        #expect(found.record(fenceReason: "").message.hasSuffix("it left no fence reason"))
     }
 
     @Test func aResetWithoutAWordIsReportedAsThat() throws {
         let former = PersistedIncarnation(boot: old, number: IncarnationNumber(3), mark: .held)
         let found = try #require(end(former) { $0.recordUncleanEnd(IncarnationNumber(3), at: 1000) })
-        #expect(found.record(lastWords: "").sentence.contains("ended without leaving the pool"))
+        #expect(found.record(fenceReason: "").message.contains("ended without leaving the pool"))
     }
 
     @Test func nothingIsReportedOfACleanEndARestartOrAFirstStart() {
@@ -54,7 +54,7 @@ import Testing
             }
                 == nil
         )
-        // The life after a fence ended cleanly.
+        // The incarnation after a fence ended cleanly.
         let four = PersistedIncarnation(boot: old, number: IncarnationNumber(4), mark: .spent)
         #expect(end(four) { $0.recordSelfFence(three, at: 1) } == nil)
     }
@@ -64,17 +64,17 @@ import Testing
             FileManager.default.temporaryDirectory.path + "/former-end-\(UInt64.random(in: 0 ... .max))"
         defer { try? FileManager.default.removeItem(atPath: directory) }
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
-        let folder = FlightFolder(directory: directory, limit: 8)
+        let flights = FlightDirectory(directory: directory, limit: 8)
         let wall: Int64 = 1_797_559_461
         for seconds in [wall - 4000, wall + 1] {
-            let name = FlightFolder.name(.selfFence, wallNanoseconds: seconds * 1_000_000_000)
+            let name = FlightDirectory.name(.selfFence, wallNanoseconds: seconds * 1_000_000_000)
             #expect(FileManager.default.createFile(atPath: directory + "/" + name, contents: nil))
         }
         let former = PersistedIncarnation(boot: old, number: IncarnationNumber(7), mark: .spent)
-        let found = try #require(end(former, folder) { $0.recordSelfFence(IncarnationNumber(7), at: wall) })
+        let found = try #require(end(former, flights) { $0.recordSelfFence(IncarnationNumber(7), at: wall) })
         #expect(found.recording == directory + "/20261218T020422.000Z-self-fence.flight")
         let later = try #require(
-            end(former, folder) { $0.recordSelfFence(IncarnationNumber(7), at: wall + 60) }
+            end(former, flights) { $0.recordSelfFence(IncarnationNumber(7), at: wall + 60) }
         )
         #expect(later.recording == nil)
     }

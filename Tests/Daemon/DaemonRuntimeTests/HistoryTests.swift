@@ -12,7 +12,7 @@ private func event(_ name: String) -> EventReport {
         level: "notice",
         name: name,
         messageID: "",
-        sentence: "",
+        message: "",
         fields: [:]
     )
 }

@@ -105,7 +105,7 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
         let report = StatusReport(facts)
         #expect(report.joinObstacle?.obstacle == .noStatefile)
         #expect(
-            report.joinObstacle?.sentence
+            report.joinObstacle?.message
                 == "The host has not read the statefile yet."
         )
         #expect(report.statefile.error?.contains("ENOENT") == true)
@@ -196,16 +196,16 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
     @Test("a host is empty without guests, or while its manager's word on the other guests is fresh")
     func emptiness() {
         let now = MonotonicInstant(nanoseconds: 0)
-        var ledger = GuestLedger(mayHaveInherited: true)
-        #expect(!ledger.isEmpty(at: now))
-        ledger.managerReported(running: false)
-        #expect(ledger.isEmpty(at: now))
-        ledger.isCgroupPopulated = true
-        #expect(!ledger.isEmpty(at: now))
-        ledger.managerReported(running: true, hasOnlyOthers: true, now: now)
-        #expect(ledger.isEmpty(at: now + .seconds(5)) && !ledger.isEmpty(at: now + .seconds(7)))
-        ledger.permitted(until: now + .seconds(8))
-        #expect(!ledger.isEmpty(at: now))
+        var history = GuestTracker(mayHaveInherited: true)
+        #expect(!history.isEmpty(at: now))
+        history.managerReported(running: false)
+        #expect(history.isEmpty(at: now))
+        history.isCgroupPopulated = true
+        #expect(!history.isEmpty(at: now))
+        history.managerReported(running: true, hasOnlyOthers: true, now: now)
+        #expect(history.isEmpty(at: now + .seconds(5)) && !history.isEmpty(at: now + .seconds(7)))
+        history.permitted(until: now + .seconds(8))
+        #expect(!history.isEmpty(at: now))
     }
 
     @Test func causesAreWrittenInKebabCase() {

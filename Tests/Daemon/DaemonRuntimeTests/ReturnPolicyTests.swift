@@ -13,34 +13,40 @@ private func number(_ value: UInt32) -> IncarnationNumber { IncarnationNumber(va
         var record = ReturnRecord()
         #expect(
             policy.decide(&record, wallSeconds: 1000)
-                == ReturnDecision(holdOut: nil, recentRemovals: 0, selfFences: 0)
+                == ReturnDecision(quarantine: nil, recentRemovals: 0, selfFences: 0)
         )
     }
 
     @Test func threeRemovalsWithinAnHourHoldTheHostOutForTwoHours() {
         var record = ReturnRecord()
-        for life in 1...3 { record.recordUncleanEnd(number(UInt32(life)), at: Int64(life) * 1000) }
+        for incarnation in 1...3 {
+            record.recordUncleanEnd(number(UInt32(incarnation)), at: Int64(incarnation) * 1000)
+        }
         let decision = policy.decide(&record, wallSeconds: 3000)
-        #expect(decision.holdOut == .flapping)
+        #expect(decision.quarantine == .flapping)
         #expect(decision.recentRemovals == 3)
-        #expect(policy.decide(&record, wallSeconds: 3000 + 7199).holdOut == .flapping)
-        #expect(policy.decide(&record, wallSeconds: 3000 + 7200).holdOut == nil)
-        #expect(record.heldOut == nil)
+        #expect(policy.decide(&record, wallSeconds: 3000 + 7199).quarantine == .flapping)
+        #expect(policy.decide(&record, wallSeconds: 3000 + 7200).quarantine == nil)
+        #expect(record.quarantined == nil)
     }
 
     @Test func removalsFurtherApartDoNotCount() {
         var record = ReturnRecord()
-        for life in 1...3 { record.recordUncleanEnd(number(UInt32(life)), at: Int64(life) * 1900) }
-        #expect(policy.decide(&record, wallSeconds: 5700).holdOut == nil)
+        for incarnation in 1...3 {
+            record.recordUncleanEnd(number(UInt32(incarnation)), at: Int64(incarnation) * 1900)
+        }
+        #expect(policy.decide(&record, wallSeconds: 5700).quarantine == nil)
     }
 
     @Test func threeSelfFencesInARowHoldTheHostOutUntilCleared() {
         var record = ReturnRecord()
-        for life in 1...3 { record.recordSelfFence(number(UInt32(life)), at: Int64(life) * 100_000) }
-        #expect(policy.decide(&record, wallSeconds: 300_000).holdOut == .bootLoop)
-        #expect(policy.decide(&record, wallSeconds: 10_000_000).holdOut == .bootLoop)
+        for incarnation in 1...3 {
+            record.recordSelfFence(number(UInt32(incarnation)), at: Int64(incarnation) * 100_000)
+        }
+        #expect(policy.decide(&record, wallSeconds: 300_000).quarantine == .bootLoop)
+        #expect(policy.decide(&record, wallSeconds: 10_000_000).quarantine == .bootLoop)
         record.clear()
-        #expect(policy.decide(&record, wallSeconds: 10_000_000).holdOut == nil)
+        #expect(policy.decide(&record, wallSeconds: 10_000_000).quarantine == nil)
     }
 
     @Test func aStableHourEndsTheRow() {
@@ -50,11 +56,11 @@ private func number(_ value: UInt32) -> IncarnationNumber { IncarnationNumber(va
         record.recordStableHour()
         record.recordSelfFence(number(3), at: 20_000)
         let decision = policy.decide(&record, wallSeconds: 20_000)
-        #expect(decision.holdOut == nil)
+        #expect(decision.quarantine == nil)
         #expect(decision.selfFences == 1)
     }
 
-    @Test func oneLifeCountsOnceWhateverEndedIt() {
+    @Test func oneIncarnationCountsOnceWhateverEndedIt() {
         var record = ReturnRecord()
         record.recordSelfFence(number(1), at: 100)
         record.recordUncleanEnd(number(1), at: 160)
@@ -69,29 +75,29 @@ private func number(_ value: UInt32) -> IncarnationNumber { IncarnationNumber(va
 
     @Test func aLimitOfZeroTurnsTheBreakerOff() {
         var record = ReturnRecord()
-        for life in 1...50 { record.recordSelfFence(number(UInt32(life)), at: 100) }
+        for incarnation in 1...50 { record.recordSelfFence(number(UInt32(incarnation)), at: 100) }
         let off = ReturnPolicy(removalLimit: 0, selfFenceLimit: 0)
-        #expect(off.decide(&record, wallSeconds: 100).holdOut == nil)
+        #expect(off.decide(&record, wallSeconds: 100).quarantine == nil)
     }
 
     @Test func aClockSetBackNeverLetsAFlappingHostInEarly() {
         var record = ReturnRecord()
-        for life in 1...3 { record.recordUncleanEnd(number(UInt32(life)), at: 1_000_000) }
-        #expect(policy.decide(&record, wallSeconds: 1_000_000).holdOut == .flapping)
-        #expect(policy.decide(&record, wallSeconds: 500).holdOut == .flapping)
+        for incarnation in 1...3 { record.recordUncleanEnd(number(UInt32(incarnation)), at: 1_000_000) }
+        #expect(policy.decide(&record, wallSeconds: 1_000_000).quarantine == .flapping)
+        #expect(policy.decide(&record, wallSeconds: 500).quarantine == .flapping)
     }
 
     @Test func aClockThatWasAheadKeepsNobodyOutForEver() {
         var record = ReturnRecord()
         let ahead: Int64 = 4_000_000_000
-        for life in 1...3 { record.recordUncleanEnd(number(UInt32(life)), at: ahead) }
-        #expect(policy.decide(&record, wallSeconds: ahead).holdOut == .flapping)
+        for incarnation in 1...3 { record.recordUncleanEnd(number(UInt32(incarnation)), at: ahead) }
+        #expect(policy.decide(&record, wallSeconds: ahead).quarantine == .flapping)
         // The clock was set right while the host was off.
         let now: Int64 = 1_800_000_000
-        #expect(policy.decide(&record, wallSeconds: now, runSeconds: 0).holdOut == .flapping)
-        #expect(policy.decide(&record, wallSeconds: now + 7199, runSeconds: 7199).holdOut == .flapping)
-        #expect(policy.decide(&record, wallSeconds: now + 7200, runSeconds: 7200).holdOut == nil)
-        #expect(policy.decide(&record, wallSeconds: now + 7260, runSeconds: 0).holdOut == nil)
+        #expect(policy.decide(&record, wallSeconds: now, runSeconds: 0).quarantine == .flapping)
+        #expect(policy.decide(&record, wallSeconds: now + 7199, runSeconds: 7199).quarantine == .flapping)
+        #expect(policy.decide(&record, wallSeconds: now + 7200, runSeconds: 7200).quarantine == nil)
+        #expect(policy.decide(&record, wallSeconds: now + 7260, runSeconds: 0).quarantine == nil)
     }
 
     @Test func theRecordSurvivesItsFile() throws {
@@ -99,7 +105,7 @@ private func number(_ value: UInt32) -> IncarnationNumber { IncarnationNumber(va
         #expect(ReturnRecord(pairs: [:]) == nil)
         record.recordSelfFence(number(7), at: 1_769_860_700)
         record.recordUncleanEnd(number(8), at: 1_769_860_790)
-        record.heldOut = ReturnRecord.HeldOut(isBootLoop: true, sinceWallSeconds: 1_769_860_800)
+        record.quarantined = ReturnRecord.Quarantined(isBootLoop: true, sinceWallSeconds: 1_769_860_800)
         let pairs = Dictionary(uniqueKeysWithValues: record.pairs.map { ($0.key, $0.value) })
         #expect(pairs["ends"] == "7:1769860700:fenced 8:1769860790:unclean")
         #expect(ReturnRecord(pairs: pairs) == record)
@@ -107,12 +113,14 @@ private func number(_ value: UInt32) -> IncarnationNumber { IncarnationNumber(va
             #expect(ReturnRecord(pairs: ["row": "0", "ends": broken]) == nil)
         }
         #expect(ReturnRecord(pairs: ["row": "-1"]) == nil)
-        #expect(ReturnRecord(pairs: ["row": "0", "held-out": "boot-loop"]) == nil)
+        #expect(ReturnRecord(pairs: ["row": "0", "quarantined": "boot-loop"]) == nil)
     }
 
     @Test func theRecordStaysSmall() {
         var record = ReturnRecord()
-        for life in 1...1000 { record.recordUncleanEnd(number(UInt32(life)), at: Int64(life)) }
+        for incarnation in 1...1000 {
+            record.recordUncleanEnd(number(UInt32(incarnation)), at: Int64(incarnation))
+        }
         #expect(record.ends.count == ReturnRecord.limit)
         #expect(record.ends.last?.number == number(1000))
     }

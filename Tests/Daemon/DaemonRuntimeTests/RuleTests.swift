@@ -42,7 +42,7 @@ import Testing
         let old = PermitStartCommand(epoch: 4, masterIncarnation: 4)
         #expect(refusal(old, member)?.contains("ordered in view 4, but this host has view 5") == true)
         let former = PermitStartCommand(epoch: 5, masterIncarnation: 3)
-        #expect(refusal(former, member)?.contains("master with membership 3") == true)
+        #expect(refusal(former, member)?.contains("master with incarnation 3") == true)
         var enabling = member
         enabling.view.state = .enabling
         #expect(refusal(good, enabling)?.contains("enabling, not active") == true)
@@ -88,7 +88,7 @@ import Testing
     @Test func whoeverIsNoMemberExitsAtOnceUnlessArmed() {
         #expect(StopRule.step(status: nil, isArmed: false, hasGuests: false, hasAskedToLeave: false) == .exit)
         #expect(StopRule.step(status: nil, isArmed: true, hasGuests: false, hasAskedToLeave: false) == .wait)
-        for phase in [HostPhase.joining, .heldOut, .disabled, .unguarded, .empty] {
+        for phase in [HostPhase.joining, .quarantined, .disabled, .unguarded, .empty] {
             var status = StatusFixture.fresh()
             status.phase = phase
             #expect(

@@ -7,14 +7,15 @@ import Testing
 
 @Suite("An armed host does not sleep")
 struct SleepBanTests {
-    private let folder = FileManager.default.temporaryDirectory.path + "/holdfast-sleep-\(UUID().uuidString)"
-    private var file: String { folder + "/" + SleepBan.name }
+    private let directory =
+        FileManager.default.temporaryDirectory.path + "/holdfast-sleep-\(UUID().uuidString)"
+    private var file: String { directory + "/" + SleepBan.name }
     private var stands: Bool { FileManager.default.fileExists(atPath: file) }
 
     @Test("sleep is banned from arming until disarming")
     func follows() throws {
-        defer { try? FileManager.default.removeItem(atPath: folder) }
-        var ban = SleepBan(folder: folder)
+        defer { try? FileManager.default.removeItem(atPath: directory) }
+        var ban = SleepBan(directory: directory)
         try ban.sync(.disarmed, phase: .joining)
         #expect(!stands)
         try ban.sync(.waiting, phase: .joining)
@@ -29,10 +30,10 @@ struct SleepBanTests {
 
     @Test("it outlives a crash of the daemon, and the restart of a member")
     func crash() throws {
-        defer { try? FileManager.default.removeItem(atPath: folder) }
-        var former = SleepBan(folder: folder)
+        defer { try? FileManager.default.removeItem(atPath: directory) }
+        var former = SleepBan(directory: directory)
         try former.sync(.feeding, phase: .member)
-        var ban = SleepBan(folder: folder)
+        var ban = SleepBan(directory: directory)
         try ban.sync(.disarmed, phase: nil)
         try ban.sync(.disarmed, phase: .member)
         #expect(stands)

@@ -72,7 +72,7 @@ struct RandomSteps {
             slot.hears[HostIndex(row)] = IncarnationNumber(UInt32(truncatingIfNeeded: number()))
             slot.grantAges[HostIndex(row)] = GrantAge(milliseconds: UInt32(truncatingIfNeeded: number()))
         }
-        slot.lastWords = LastWords(String(repeating: "word ", count: Int(random.next() % 48)))
+        slot.fenceReason = FenceReasonText(String(repeating: "word ", count: Int(random.next() % 48)))
         return slot
     }
 

@@ -103,7 +103,7 @@ struct StepTests {
         )
         let requests: [OperatorRequest] = [
             .fence(HostIndex(2)), .confirmOff(HostIndex(1)), .confirmDead(HostIndex(0)), .leave, .stay,
-            .moveMaster(HostIndex(2)), .disable, .enable, .emergencyDisable, .clearHoldOut, .forceForm,
+            .moveMaster(HostIndex(2)), .disable, .enable, .emergencyDisable, .clearQuarantine, .forceForm,
             .confirmRemovedOff(HostIndex(1), removedIn: Epoch(7)),
         ]
         bench.write { $0.writeBegin(now, &$1, to: &$2) }

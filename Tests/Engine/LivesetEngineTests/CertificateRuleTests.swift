@@ -8,18 +8,18 @@ private func host(_ row: Int) -> HostIndex { HostIndex(row) }
 private func at(_ seconds: Double) -> MonotonicInstant {
     MonotonicInstant(nanoseconds: 0) + .seconds(seconds)
 }
-private func life(_ number: UInt32, boot: UInt128 = 1, nonce: UInt64 = 1) -> Incarnation {
+private func incarnation(_ number: UInt32, boot: UInt128 = 1, nonce: UInt64 = 1) -> Incarnation {
     Incarnation(number: IncarnationNumber(number), boot: BootID(boot), nonce: RunNonce(nonce))
 }
 private func slot(
     _ row: Int,
-    _ life: Incarnation,
+    _ incarnation: Incarnation,
     sequence: UInt64,
     phase: HostPhase = .member,
     epoch: UInt64 = 1
 ) -> Slot {
     var slot = Slot(emptyFor: host(row))
-    slot.incarnation = life
+    slot.incarnation = incarnation
     slot.sequence = sequence
     slot.phase = phase
     slot.epoch = Epoch(epoch)
@@ -41,16 +41,16 @@ private func seen(
     return record.observe(reading, at: at(seconds), timing)
 }
 
-private func met(_ record: inout PeerRecord, _ life: Incarnation) -> Bool { record.meet(life) }
+private func met(_ record: inout PeerRecord, _ incarnation: Incarnation) -> Bool { record.meet(incarnation) }
 
 @Suite("what counts as news of a host")
 struct PeerRecordTests {
     @Test("INC-1: a slot of a lower number is no news, but counts for E")
     func lowerNumber() {
         var record = PeerRecord(host: host(1))
-        _ = seen(&record, slot(1, life(5), sequence: 10), 1)
-        #expect(seen(&record, slot(1, life(5), sequence: 11), 2))
-        #expect(!seen(&record, slot(1, life(4), sequence: 99), 3))
+        _ = seen(&record, slot(1, incarnation(5), sequence: 10), 1)
+        #expect(seen(&record, slot(1, incarnation(5), sequence: 11), 2))
+        #expect(!seen(&record, slot(1, incarnation(4), sequence: 99), 3))
         #expect(record.freshAt == at(2))
         #expect(record.seenAt == at(3))
         #expect(record.newest.number == IncarnationNumber(5))
@@ -59,9 +59,9 @@ struct PeerRecordTests {
     @Test("H4: a slot that goes back is news for E only")
     func goesBack() {
         var record = PeerRecord(host: host(1))
-        _ = seen(&record, slot(1, life(5), sequence: 10), 1)
-        _ = seen(&record, slot(1, life(5), sequence: 11), 2)
-        #expect(!seen(&record, slot(1, life(5), sequence: 10), 3))
+        _ = seen(&record, slot(1, incarnation(5), sequence: 10), 1)
+        _ = seen(&record, slot(1, incarnation(5), sequence: 11), 2)
+        #expect(!seen(&record, slot(1, incarnation(5), sequence: 10), 3))
         #expect(record.seenAt == at(3))
         #expect(record.freshAt == at(2))
     }
@@ -69,8 +69,8 @@ struct PeerRecordTests {
     @Test("a torn slot is news for E only, and leaves the last valid one standing")
     func torn() {
         var record = PeerRecord(host: host(1))
-        _ = seen(&record, slot(1, life(5), sequence: 10), 1)
-        #expect(!seen(&record, slot(1, life(5), sequence: 12), 4, verdict: .torn))
+        _ = seen(&record, slot(1, incarnation(5), sequence: 10), 1)
+        #expect(!seen(&record, slot(1, incarnation(5), sequence: 12), 4, verdict: .torn))
         #expect(record.seenAt == at(4))
         #expect(record.slot.sequence == 10)
         #expect(
@@ -82,7 +82,7 @@ struct PeerRecordTests {
     @Test("the first look at a row does not make its host storage-live")
     func firstLook() {
         var record = PeerRecord(host: host(1))
-        _ = seen(&record, slot(1, life(5), sequence: 10), 1)
+        _ = seen(&record, slot(1, incarnation(5), sequence: 10), 1)
         #expect(record.freshAt == .distantPast)
         #expect(record.seenAt == at(1))
     }
@@ -116,10 +116,10 @@ struct CertificateRuleTests {
     /// Host 1 silent since 10 s; host 2 in the new epoch since 12 s with no promise.
     private func situation() -> ([PeerRecord], DepartureBook) {
         var peers = (0..<3).map { PeerRecord(host: host($0)) }
-        _ = seen(&peers[1], slot(1, life(5), sequence: 10), 9)
-        _ = seen(&peers[1], slot(1, life(5), sequence: 11), 10)
+        _ = seen(&peers[1], slot(1, incarnation(5), sequence: 10), 9)
+        _ = seen(&peers[1], slot(1, incarnation(5), sequence: 11), 10)
         var book = DepartureBook(hostCount: 3)
-        _ = seen(&peers[2], slot(2, life(7), sequence: 4, epoch: 2), 12)
+        _ = seen(&peers[2], slot(2, incarnation(7), sequence: 4, epoch: 2), 12)
         book.record(host(2), peers[2], removed: host(1), removedIn: Epoch(2))
         return (peers, book)
     }
@@ -164,13 +164,13 @@ struct CertificateRuleTests {
         var (peers, book) = situation()
         book.forget(host(1))
         #expect(evidence(peers, book) == at(12) + timing.graceOnOtherClocks)
-        var promised = slot(2, life(7), sequence: 5, epoch: 2)
+        var promised = slot(2, incarnation(7), sequence: 5, epoch: 2)
         promised.grantAges[host(1)] = GrantAge(milliseconds: 500)
         _ = seen(&peers[2], promised, 13)
         book.record(host(2), peers[2], removed: host(1), removedIn: Epoch(2))
         #expect(evidence(peers, book) == at(12.5))
         // Only the first sight counts.
-        _ = seen(&peers[2], slot(2, life(7), sequence: 6, epoch: 3), 40)
+        _ = seen(&peers[2], slot(2, incarnation(7), sequence: 6, epoch: 3), 40)
         book.record(host(2), peers[2], removed: host(1), removedIn: Epoch(2))
         #expect(evidence(peers, book) == at(12.5))
     }
@@ -190,7 +190,7 @@ struct CertificateRuleTests {
         for step in 0..<5 {
             _ = seen(
                 &peers[2],
-                slot(2, life(8), sequence: UInt64(step), phase: .joining, epoch: 0),
+                slot(2, incarnation(8), sequence: UInt64(step), phase: .joining, epoch: 0),
                 14 + Double(step)
             )
         }
@@ -205,63 +205,71 @@ struct CertificateRuleTests {
         #expect(evidence(peers, book) == at(10))
     }
 
-    @Test("DEAD-2: a tombstone certifies the life that it names, and no other")
+    @Test("DEAD-2: a tombstone certifies the incarnation that it names, and no other")
     func tombstone() {
         var record = PeerRecord(host: host(1))
-        #expect(met(&record, life(5, nonce: 1)))
-        record.tombstone = life(5, nonce: 1)
+        #expect(met(&record, incarnation(5, nonce: 1)))
+        record.tombstone = incarnation(5, nonce: 1)
         #expect(CertificateRule.immediate(record, number: IncarnationNumber(5)) == .tombstone)
         #expect(CertificateRule.immediate(record, number: IncarnationNumber(4)) == nil)
-        #expect(met(&record, life(5, nonce: 2)))
+        #expect(met(&record, incarnation(5, nonce: 2)))
         #expect(CertificateRule.immediate(record, number: IncarnationNumber(5)) == nil)
     }
 
     @Test("H6, DEAD-3: only a higher number is a new boot")
     func newBoot() {
         var record = PeerRecord(host: host(1))
-        #expect(met(&record, life(5, boot: 1)))
-        #expect(!met(&record, life(4, boot: 2)))
+        #expect(met(&record, incarnation(5, boot: 1)))
+        #expect(!met(&record, incarnation(4, boot: 2)))
         #expect(CertificateRule.immediate(record, number: IncarnationNumber(5)) == nil)
-        #expect(met(&record, life(6, boot: 2)))
+        #expect(met(&record, incarnation(6, boot: 2)))
         #expect(
             CertificateRule.immediate(record, number: IncarnationNumber(5)) == nil,
             "a clone shows that too"
         )
-        (record.slot.incarnation, record.verdict) = (life(6, boot: 2), .valid)
-        record.slot.isOnlyLife = true
-        record.judgeEarlierLives(at: at(100), Timing(.fast), unprovedEnd: .distantFuture)
+        (record.slot.incarnation, record.verdict) = (incarnation(6, boot: 2), .valid)
+        record.slot.isOnlyIncarnation = true
+        record.judgeEarlierIncarnations(at: at(100), Timing(.fast), unprovedEnd: .distantFuture)
         #expect(CertificateRule.immediate(record, number: IncarnationNumber(5)) == .newBoot)
-        record.recordOlder(life(5, boot: 1), at: at(101))
-        record.judgeEarlierLives(at: at(200), Timing(.fast), unprovedEnd: .distantFuture)
+        record.recordOlder(incarnation(5, boot: 1), at: at(101))
+        record.judgeEarlierIncarnations(at: at(200), Timing(.fast), unprovedEnd: .distantFuture)
         #expect(
             CertificateRule.immediate(record, number: IncarnationNumber(5)) == nil,
             "it showed itself last"
         )
         record.freshAt = at(200)
-        record.judgeEarlierLives(at: at(200), Timing(.fast), unprovedEnd: .distantFuture)
+        record.judgeEarlierIncarnations(at: at(200), Timing(.fast), unprovedEnd: .distantFuture)
         #expect(CertificateRule.immediate(record, number: IncarnationNumber(5)) == .newBoot)
     }
 
     @Test(
-        "[DEAD-3]: if a host does not say that it watched, its former life counts for D"
+        "[DEAD-3]: if a host does not say that it watched, its former incarnation counts for D"
     )
     func newBootWithoutWatch() {
         var record = PeerRecord(host: host(1))
-        #expect(met(&record, life(5, boot: 1)))
+        #expect(met(&record, incarnation(5, boot: 1)))
         record.heardAt = at(100)
-        #expect(met(&record, life(6, boot: 2)))
+        #expect(met(&record, incarnation(6, boot: 2)))
         record.freshAt = at(101)
-        (record.slot.incarnation, record.verdict) = (life(6, boot: 2), .valid)
-        record.judgeEarlierLives(at: at(111), Timing(.fast), unprovedEnd: record.olderLifeAt + .seconds(12))
+        (record.slot.incarnation, record.verdict) = (incarnation(6, boot: 2), .valid)
+        record.judgeEarlierIncarnations(
+            at: at(111),
+            Timing(.fast),
+            unprovedEnd: record.olderIncarnationAt + .seconds(12)
+        )
         #expect(CertificateRule.immediate(record, number: IncarnationNumber(5)) == nil)
-        record.judgeEarlierLives(at: at(112), Timing(.fast), unprovedEnd: record.olderLifeAt + .seconds(12))
+        record.judgeEarlierIncarnations(
+            at: at(112),
+            Timing(.fast),
+            unprovedEnd: record.olderIncarnationAt + .seconds(12)
+        )
         #expect(CertificateRule.immediate(record, number: IncarnationNumber(5)) == .newBoot)
     }
 
     @Test("DEAD-4, DEAD-5: for the number that was confirmed only")
     func confirmed() {
         var record = PeerRecord(host: host(1))
-        #expect(met(&record, life(5)))
+        #expect(met(&record, incarnation(5)))
         record.confirmed = IncarnationNumber(5)
         record.confirmedBy = .operatorConfirmed
         #expect(CertificateRule.immediate(record, number: IncarnationNumber(5)) == .operatorConfirmed)
@@ -271,15 +279,15 @@ struct CertificateRuleTests {
     @Test("D is the largest that the incarnation ever published")
     func largestD() {
         var record = PeerRecord(host: host(1))
-        var large = slot(1, life(5), sequence: 1)
+        var large = slot(1, incarnation(5), sequence: 1)
         large.certainlyDead = .seconds(40)
         _ = seen(&record, large, 1)
-        _ = seen(&record, slot(1, life(5), sequence: 2), 2)
+        _ = seen(&record, slot(1, incarnation(5), sequence: 2), 2)
         #expect(
             CertificateRule.bound(record, number: IncarnationNumber(5), largestD: .seconds(75))
                 == .seconds(40)
         )
-        _ = seen(&record, slot(1, life(6), sequence: 1), 3)
+        _ = seen(&record, slot(1, incarnation(6), sequence: 1), 3)
         #expect(
             CertificateRule.bound(record, number: IncarnationNumber(6), largestD: .seconds(75))
                 == timing.certainlyDead

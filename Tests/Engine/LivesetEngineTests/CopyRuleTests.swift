@@ -11,8 +11,13 @@ struct CopyRuleTests {
     private var last: UInt64 = 0
 
     /// One round: the peer had said that it read back `stated`, and its slot shows `shown`.
-    private mutating func round(stated: UInt64, shown: UInt64, number: UInt32 = 4, in life: UInt32 = 4) {
-        let incarnation = Incarnation(number: IncarnationNumber(life), boot: BootID(1), nonce: RunNonce(1))
+    private mutating func round(stated: UInt64, shown: UInt64, number: UInt32 = 4, in incarnation: UInt32 = 4)
+    {
+        let incarnation = Incarnation(
+            number: IncarnationNumber(incarnation),
+            boot: BootID(1),
+            nonce: RunNonce(1)
+        )
         var heartbeat = Heartbeat(sender: Self.peer, incarnation: incarnation)
         heartbeat.acknowledgedSlot = stated
         copy.hear(heartbeat)
@@ -66,8 +71,8 @@ struct CopyRuleTests {
         #expect(!copy.isElsewhere)
     }
 
-    @Test("a new life of the peer is judged again")
-    mutating func newLife() {
+    @Test("a new incarnation of the peer is judged again")
+    mutating func newIncarnation() {
         for step in UInt64(0)..<6 { round(stated: 100 + step, shown: 99) }
         #expect(copy.isElsewhere)
         round(stated: 0, shown: 99, in: 5)

@@ -137,7 +137,7 @@ private struct StepTimes {
                     * Timing.clockStretch
             ),
             FailureStep(
-                "B is certified dead (by its last words, else by time), and the restart of its VMs is ordered",
+                "B is certified dead (by its fence reason, else by time), and the restart of its VMs is ordered",
                 "DEAD-2",
                 end.earliest,
                 interval + round + timing.certainlyDead + interval + round * 2 + tick

@@ -9,8 +9,8 @@ struct GrantRuleTests {
         isMember: true,
         isStorageLive: true,
         hasNewestView: true,
-        isQuarantineOver: true,
-        hadGoodAfterQuarantine: true
+        isLateWriteWaitOver: true,
+        hadGoodAfterLateWriteWait: true
     )
 
     private var asking: PeerRecord {
@@ -52,11 +52,11 @@ struct GrantRuleTests {
             #expect(!giver.maySayAllLost)
         }
         var giver = sound
-        giver.isQuarantineOver = false
+        giver.isLateWriteWaitOver = false
         #expect(!giver.mayGrant)
         giver = sound
         giver.isStorageLive = false
-        giver.hadGoodAfterQuarantine = false
+        giver.hadGoodAfterLateWriteWait = false
         #expect(!giver.maySayAllLost)
     }
 

@@ -247,10 +247,10 @@ struct LeaveScenarioTests {
             world.request(.fence(HostIndex(2)), of: 2)
             world.run(for: .seconds(30))
         }
-        #expect(world.phase(of: 2) == .heldOut, Comment(rawValue: world.report))
+        #expect(world.phase(of: 2) == .quarantined, Comment(rawValue: world.report))
         #expect(world.agrees(on: Scenario.set(0, 1)))
         #expect(!world.isArmed(2))
-        world.request(.clearHoldOut, of: 2)
+        world.request(.clearQuarantine, of: 2)
         #expect(world.runUntilWhole(atMost: .seconds(40)), Comment(rawValue: world.report))
         Scenario.keeps(world)
     }

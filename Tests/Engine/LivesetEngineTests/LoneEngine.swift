@@ -58,7 +58,9 @@ struct LoneEngine: ~Copyable {
             medium.slots[0].fingerprint = slot.sequence
             self.slot = slot
         }
-        (medium.slotsRead, medium.ballotsRead, medium.formerLivesSettled) = (true, request.readsBallots, true)
+        (medium.slotsRead, medium.ballotsRead, medium.formerIncarnationsSettled) = (
+            true, request.readsBallots, true
+        )
     }
 
     var number: IncarnationNumber { engine.status(now: now).incarnation.number }

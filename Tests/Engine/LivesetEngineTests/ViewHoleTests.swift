@@ -84,7 +84,9 @@ struct ViewHoleTests {
         }
     }
 
-    @Test("H10: a restarted daemon writes no ballot while a write of its former life may land [VIEW-3]")
+    @Test(
+        "H10: a restarted daemon writes no ballot while a write of its former incarnation may land [VIEW-3]"
+    )
     func lateBallots() throws {
         for seed in Scenario.manySeeds {
             for passing in 0...3 {
@@ -260,7 +262,7 @@ struct ViewHoleTests {
             let isHigher = world.run(atMost: .seconds(10)) { $0.ballotOnDisk(of: 0).mbal >= second }
             try #require(isHigher, Comment(rawValue: world.report))
             world.crashDaemon(0)
-            // The next run shows its flag and cannot read what its former life had promised.
+            // The next run shows its flag and cannot read what its former incarnation had promised.
             world.interrupt(0, Interruption(before: .flag, .stallAfterSlot))
             world.run(for: .seconds(4))
             world.healStorage(of: 0)

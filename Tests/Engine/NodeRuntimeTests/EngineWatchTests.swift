@@ -30,13 +30,13 @@ struct EngineWatchTests {
         #expect(histogram.sumMicroseconds == 101_002_100 && histogram.longest == .seconds(51))
     }
 
-    @Test("a late heartbeat counts, and the pause before a new life does not")
+    @Test("a late heartbeat counts, and the pause before a new incarnation does not")
     func delays() {
         var watch = EngineWatch()
-        var (life, former) = (Incarnation.none, MonotonicInstant.distantPast)
+        var (incarnation, former) = (Incarnation.none, MonotonicInstant.distantPast)
         for (number, seconds) in [(1, 10.0), (1, 11), (1, 12.4), (2, 90), (2, 91)] {
-            life.number = IncarnationNumber(UInt32(number))
-            watch.heard(peer, as: life, now: at(seconds))
+            incarnation.number = IncarnationNumber(UInt32(number))
+            watch.heard(peer, as: incarnation, now: at(seconds))
             watch.heard(peer, over: 1, former: former, interval: .seconds(1), now: at(seconds))
             former = at(seconds)
         }
@@ -75,16 +75,20 @@ struct EngineWatchTests {
         #expect(loss.number == IncarnationNumber(4) && loss.removedIn == Epoch(2))
     }
 
-    @Test("a host was not off if its next life has the same boot", arguments: [true, false], [true, false])
+    @Test(
+        "a host was not off if its next incarnation has the same boot",
+        arguments: [true, false],
+        [true, false]
+    )
     func withdrawal(isSameBoot: Bool, isHeardFirst: Bool) {
         var watch = EngineWatch()
-        var life = Incarnation(number: IncarnationNumber(4), boot: BootID(1), nonce: .none)
-        watch.heard(peer, as: life, now: at(1))
+        var incarnation = Incarnation(number: IncarnationNumber(4), boot: BootID(1), nonce: .none)
+        watch.heard(peer, as: incarnation, now: at(1))
         watch.observe(view(1, .member), now: at(1))
-        (life.number, life.boot) = (IncarnationNumber(5), BootID(isSameBoot ? 1 : 2))
-        if isHeardFirst { watch.heard(peer, as: life, now: at(30)) }
+        (incarnation.number, incarnation.boot) = (IncarnationNumber(5), BootID(isSameBoot ? 1 : 2))
+        if isHeardFirst { watch.heard(peer, as: incarnation, now: at(30)) }
         watch.observe(view(2, .absent, .knownDead), now: at(30))
-        watch.heard(peer, as: life, now: at(31))
+        watch.heard(peer, as: incarnation, now: at(31))
         #expect(watch.figures.losses[peer].hasStayedUp == isSameBoot)
     }
 

@@ -77,14 +77,14 @@ struct ViewTests {
         #expect(!formatted.isNewer(than: formatted))
     }
 
-    @Test("last words keep their text up to the limit")
-    func lastWords() {
-        #expect(LastWords("no lease left").text == "no lease left")
-        #expect(LastWords().text.isEmpty)
-        let long = LastWords(String(repeating: "x", count: 300))
-        #expect(long.count == LastWords.limit)
-        #expect(LastWords("a") != LastWords("b"))
-        #expect(LastWords("a") == LastWords("a"))
+    @Test("a fence reason keeps its text up to the limit")
+    func fenceReason() {
+        #expect(FenceReasonText("no lease left").text == "no lease left")
+        #expect(FenceReasonText().text.isEmpty)
+        let long = FenceReasonText(String(repeating: "x", count: 300))
+        #expect(long.count == FenceReasonText.limit)
+        #expect(FenceReasonText("a") != FenceReasonText("b"))
+        #expect(FenceReasonText("a") == FenceReasonText("a"))
     }
 
     @Test("an age of a grant says none only with its own mark")

@@ -35,7 +35,7 @@ struct RandomRecords {
         slot.netOK = Bool.random(using: &random)
         slot.hold = Bool.random(using: &random)
         slot.isGoing = Bool.random(using: &random)
-        slot.quarantineOver = Bool.random(using: &random)
+        slot.lateWriteWaitOver = Bool.random(using: &random)
         slot.hasGuests = Bool.random(using: &random)
         slot.weight = random.next()
         slot.recentRemovals = random.next()
@@ -52,7 +52,7 @@ struct RandomRecords {
             slot.vouches[HostIndex(row)] = number()
             slot.grantAges[HostIndex(row)] = GrantAge(milliseconds: random.next())
         }
-        for _ in 0..<random.next() % 241 { slot.lastWords.append(random.next()) }
+        for _ in 0..<random.next() % 241 { slot.fenceReason.append(random.next()) }
         return slot
     }
 

@@ -49,7 +49,7 @@ struct SlotTests {
         slot.hears[HostIndex(0)] = IncarnationNumber(9)
         slot.vouches[HostIndex(0)] = IncarnationNumber(10)
         slot.grantAges[HostIndex(0)] = GrantAge(milliseconds: 11)
-        slot.lastWords = LastWords("bye")
+        slot.fenceReason = FenceReasonText("bye")
         let bytes = bench.bytes(of: slot)
         var expected: [UInt8] = Array("HFsl".utf8) + [1, 0, 1, 0]
         expected += [

@@ -167,7 +167,7 @@ class BarePool(LibvirtLab):
             expect({host["name"] for host in found["hosts"]} == set(self.hosts), f"the hosts are {self.hosts}: {found['hosts']}")
             expect(not found.get("work") and not report["waitingFor"], "no change is open")
             expect(found["epoch"] == reports[0]["configuration"]["epoch"], "all hosts have one configuration")
-        return {vm["name"] for vm in self.vms() if vm["isWantedOn"]} <= self.guests().keys()
+        return {vm["name"] for vm in self.vms() if vm["isDesiredOn"]} <= self.guests().keys()
 
     def sleep(self, seconds):
         end = time.monotonic() + seconds

@@ -149,8 +149,8 @@ class Lab:
     def check_resets(self):
         """Only the case itself presses a reset button or pulls a plug, directly or through its fence agents."""
         ends = [one for one in self.incidents() if one["kind"] in ("reset", "off")
-                and not one["sentence"].endswith((": reset", ": power-off", ": end of the clone"))]
-        if undeclared := [one["sentence"] for one in ends[self.judged_resets:] if one["host"] not in self.resettable]:
+                and not one["message"].endswith((": reset", ": power-off", ": end of the clone"))]
+        if undeclared := [one["message"] for one in ends[self.judged_resets:] if one["host"] not in self.resettable]:
             raise Broken(f"the case has not declared these resets with may_reset: {undeclared}")
         self.judged_resets = len(ends)
 
@@ -311,20 +311,20 @@ class Lab:
         return sorted(found, key=lambda event: event["wallMilliseconds"])
 
     def all_vms_run(self, on=None):
-        return all(vm["state"] == "running" for vm in self.vms(on) if vm["isWantedOn"])
+        return all(vm["state"] == "running" for vm in self.vms(on) if vm["isDesiredOn"])
 
     def finds_hosts_well(self, host):
         """Fails on each condition that makes `holdfast status` exit with 3, but for those of VMs, their room and fence agents."""
         faults = [one["text"] for one in self.conditions(host) if one["severity"] in ("critical", "error", "pending")
-                  and "vm" not in one and one["code"] not in ("one-host", "no-room", "over-committed", "fence-agent-lied")]
+                  and "vm" not in one and one["code"] not in ("one-host", "no-capacity", "over-committed", "fence-agent-lied")]
         expect(not faults, f"{host} finds all hosts well, but: {faults}")
         return True
 
     def readmit(self):
         """Lets the hosts in again that stay out after three failures in an hour, as their operator would."""
         for host in self.hosts:
-            if self.status(host)["phase"] == "held-out":
-                self.holdfast("host", "clear-hold-out", host, "--by", "lab", on=host)
+            if self.status(host)["phase"] == "quarantined":
+                self.holdfast("host", "clear-quarantine", host, "--by", "lab", on=host)
 
     def are_hosts_whole(self):
         """Every host is protected and takes VMs. The cheap questions come first."""

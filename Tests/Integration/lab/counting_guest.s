@@ -84,7 +84,7 @@ start:
     call transfer
     incl SECTOR + 4
     movb $1, REQUEST                    # all further requests write
-    movb $1, RING + 28
+    movb $1, 28 - 48(%di)               # DI points behind the three descriptors
 again:
     incl SECTOR
     call transfer

@@ -188,6 +188,7 @@ def old_libvirt_system(root):
     """A Debian 11 with its libvirt 7.0."""
     run("unshare", "--mount", "debootstrap", "--variant=minbase", "bullseye", root, timeout=3600)
     install(root, "libvirt-daemon qemu-system-x86")
+    inside(root, "useradd", "--system", "--user-group", "libvirt-qemu")
 
 
 @cached

@@ -98,7 +98,7 @@ class FencingPool(Pool):
 
     def told(self, name, phrase, since=0, seconds=60):
         within(seconds, f"the event {name} says '{phrase}'",
-               lambda: any(phrase in event["sentence"] for event in self.events(name, since)))
+               lambda: any(phrase in event["message"] for event in self.events(name, since)))
 
     def levels(self, host, on):
         report = self.ask("fence", "list", on=on, check=False)
@@ -122,4 +122,4 @@ class FencingPool(Pool):
         within(30, f"{name} writes", lambda: self.first_write(name, host, clock))
         view, certificate = (self.events(kind, wall)[0] for kind in ("view-adopted", "certified"))
         seconds = [event["wallMilliseconds"] / 1000 - wall for event in (view, certificate)]
-        return (*seconds, self.first_write(name, host, clock)), "power" if "DEAD-4" in certificate["sentence"] else "other"
+        return (*seconds, self.first_write(name, host, clock)), "power" if "DEAD-4" in certificate["message"] else "other"

@@ -74,7 +74,7 @@ class LibvirtLab(Lab):
         """The name, UUID, host and process of each guest's emulator, oldest first; or else those of the trial starts."""
         return [(re.match("guest=(.*),debug", words[words.index("-name") + 1])[1], words[words.index("-uuid") + 1], host, pid)
                 for host, pid, words in self.running("qemu-system-x86_64")
-                if "-uuid" in words and words[words.index("-name") + 1].startswith("guest=holdfast-stand-in,") == of_trials]
+                if "-uuid" in words and words[words.index("-name") + 1].startswith("guest=holdfast-test-vm,") == of_trials]
 
     def guests(self):
         """The host and the process of each VM's newest emulator. A host behind its gate may still have an older one."""

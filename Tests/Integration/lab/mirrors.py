@@ -35,7 +35,7 @@ def page_commands():
 def boot(host):
     """The trials end a host more often than the pool lets it return."""
     host.power_on()
-    within(120, f"{host.name} may join", lambda: host.shell("holdfast host clear-hold-out"), every=3)
+    within(120, f"{host.name} may join", lambda: host.shell("holdfast host clear-quarantine"), every=3)
 
 
 class ReportingGuest:

@@ -109,13 +109,13 @@ class OperatedGuest(FileGuest):
             if "virsh start" in entries[0]["note"]:
                 needed.append("a resume")
                 self.by_hand("start", on=entries[0]["home"])
-            elif "doubt" in entries[0] and self.is_recorded(self.disk):
+            elif "blockedReason" in entries[0] and self.is_recorded(self.disk):
                 needed.append("a confirmation")
                 self.by_pool("start", "--force", "--wait", 0)
-            elif "doubt" in entries[0]:
+            elif "blockedReason" in entries[0]:
                 needed.append("no start, as the pool lacks its disk")
                 return True
-            elif not entries[0]["isWantedOn"]:
+            elif not entries[0]["isDesiredOn"]:
                 needed.append("a start")
                 self.pool_start()
             return False

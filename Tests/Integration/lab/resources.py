@@ -14,6 +14,8 @@ from lab import run, within
 from lab.guest import FileGuest, disk_xml
 
 NUMBERS = itertools.count(1)
+# Sockets that must stay open, and each pool's template for linked clones.
+LISTENERS, BASES = [], {}
 CARD = "<model type='virtio'/><rom enabled='no'/>"
 
 
@@ -159,8 +161,8 @@ def file_user(devices="", top="", make=lambda path: path.write_bytes(b"x" * 512)
     return resource
 
 
-def listen(path, servers=[]):
-    servers.append(socket.create_server(str(path), family=socket.AF_UNIX))
+def listen(path):
+    LISTENERS.append(socket.create_server(str(path), family=socket.AF_UNIX))
 
 
 def argument(guest):
@@ -189,9 +191,9 @@ def folder_on_shared_storage(guest):
     return flaws
 
 
-def linked_clone(guest, bases={}):
+def linked_clone(guest):
     """All guests that draw it build on one template, and share its flaws."""
-    (base, flaws), top = bases.setdefault(guest.pool, new_image(guest.pool)), guest.new_path()
+    (base, flaws), top = BASES.setdefault(guest.pool, new_image(guest.pool)), guest.new_path()
     run("qemu-img", "create", "-f", "qcow2", "-b", base, "-F", "raw", top)
     add(guest, disk_xml(top, target(guest), "qcow2"))
     return flaws
@@ -206,7 +208,7 @@ RESOURCES = {
     "serial client": file_user("<serial type='unix'><source mode='connect' path='{}'/></serial>", make=listen),
     "channel": file_user("<channel type='unix'><source mode='bind' path='{}'/><target type='virtio' name='a'/></channel>", make=str),
     "entropy": file_user("<rng model='virtio'><backend model='random'>{}</backend></rng>"),
-    "shared folder": file_user("<filesystem><source dir='{}'/><target dir='x'/></filesystem>", make=os.mkdir),
+    "shared directory": file_user("<filesystem><source dir='{}'/><target dir='x'/></filesystem>", make=os.mkdir),
     "firmware file": file_user(top="<sysinfo type='fwcfg'><entry name='opt/a' file='{}'/></sysinfo>"),
     "medium": file_user("<disk type='file' device='cdrom'><source file='{}'/><target dev='hdc'/></disk>"),
 }

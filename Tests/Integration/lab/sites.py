@@ -210,7 +210,7 @@ class SELinuxMachine(UserModeMachine):
 
 
 class SELinuxSite(MachineSite):
-    """Three hosts with Debian's reference policy. nfs-ganesha serves the statefile and /srv."""
+    """Three hosts with Debian's reference policy. nfs-ganesha serves the statefile and /srv. No VM runs yet."""
 
     needs, system = (*Bench.needs, "debootstrap", "mke2fs"), staticmethod(selinux_system)
 
@@ -240,5 +240,4 @@ class SELinuxSite(MachineSite):
             host.make_key()
             # Only an emulated processor needs the second one.
             host.run("setsebool", "-P", "virt_use_nfs=on", "virt_use_execmem=on")
-        make_vm(self.hosts[0], "web")
         return self

@@ -28,10 +28,10 @@ struct HardwareTests {
     @Test("an unfed watchdog kills its host, not before its timeout, and no other host")
     func expiry() throws {
         var fed = LabClock.now
-        let events = try events(until: "reset watchdog") { folder in
-            let device = try LabDescriptor(path: folder + "/watchdog", flags: OpenFlags.writeOnly)
+        let events = try events(until: "reset watchdog") { directory in
+            let device = try LabDescriptor(path: directory + "/watchdog", flags: OpenFlags.writeOnly)
             #expect(throws: LabError.self) {
-                try LabDescriptor(path: folder + "/watchdog", flags: OpenFlags.writeOnly)
+                try LabDescriptor(path: directory + "/watchdog", flags: OpenFlags.writeOnly)
             }
             fed = LabClock.now
             #expect(DeviceControl.call(device, 0xC004_5706, value: 1) == .success(1))

@@ -6,8 +6,8 @@ import Testing
 @Suite("The boot clock of a lab host")
 struct HostClockTests {
     private static let canPreload =
-        FileTree.isExecutable(Programs.folder + "/holdfast-lab-host")
-        && FileTree.exists(Programs.folder + "/" + SkewedClock.library)
+        FileTree.isExecutable(Programs.directory + "/holdfast-lab-host")
+        && FileTree.exists(Programs.directory + "/" + SkewedClock.library)
 
     /// What a program of the host reads, and the machine's clock before and after.
     private struct Look {
@@ -17,9 +17,9 @@ struct HostClockTests {
     }
 
     private func look(_ page: String) throws -> Look {
-        var start = ProgramStart(Programs.folder + "/holdfast-lab-host", ["clock"])
+        var start = ProgramStart(Programs.directory + "/holdfast-lab-host", ["clock"])
         start.environment = [
-            "LD_PRELOAD=" + Programs.folder + "/" + SkewedClock.library, "HOLDFAST_LAB_CLOCK=" + page,
+            "LD_PRELOAD=" + Programs.directory + "/" + SkewedClock.library, "HOLDFAST_LAB_CLOCK=" + page,
         ]
         let before = LabClock.now
         let (end, text) = try Processes.outcome(start)
@@ -30,10 +30,10 @@ struct HostClockTests {
     }
 
     private func withPage(_ body: (String) throws -> Void) throws {
-        let folder = "/tmp/holdfast-lab-clock-\(Processes.ownPid)-\(LabClock.now)"
-        try FileTree.makeFolder(folder)
-        defer { FileTree.removeAll(folder) }
-        try body(folder + "/clock")
+        let directory = "/tmp/holdfast-lab-clock-\(Processes.ownPid)-\(LabClock.now)"
+        try FileTree.makeDirectory(directory)
+        defer { FileTree.removeAll(directory) }
+        try body(directory + "/clock")
     }
 
     @Test(
@@ -74,9 +74,9 @@ struct HostClockTests {
         .enabled(if: canPreload, "the lab's programs are not beside the tests")
     )
     func missingPage() throws {
-        var start = ProgramStart(Programs.folder + "/holdfast-lab-host", ["clock"])
+        var start = ProgramStart(Programs.directory + "/holdfast-lab-host", ["clock"])
         start.environment = [
-            "LD_PRELOAD=" + Programs.folder + "/" + SkewedClock.library,
+            "LD_PRELOAD=" + Programs.directory + "/" + SkewedClock.library,
             "HOLDFAST_LAB_CLOCK=/nonexistent/clock",
         ]
         let (end, _) = try Processes.outcome(start)

@@ -59,7 +59,7 @@ struct PlanTests {
         let ofServer = ServerFault.allCases.flatMap { [LabFault.breakServer($0), .mendServer($0)] }
         for fault in faults + ofServer {
             #expect(try LabJSON.decode(LabFault.self, from: LabJSON.line(fault)) == fault)
-            #expect(!fault.sentence.isEmpty)
+            #expect(!fault.message.isEmpty)
         }
     }
 

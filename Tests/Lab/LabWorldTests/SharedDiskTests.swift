@@ -5,12 +5,12 @@ import Testing
 
 /// The lab's own programs, which lie beside the tests.
 enum Programs {
-    static var folder: String {
+    static var directory: String {
         let program = FileTree.link("/proc/self/exe") ?? ""
         for argument in CommandLine.arguments + [program] {
             guard let slash = argument.lastIndex(of: "/") else { continue }
-            let folder = String(argument[..<slash])
-            for candidate in [folder, folder + "/../../..", folder + "/.."]
+            let directory = String(argument[..<slash])
+            for candidate in [directory, directory + "/../../..", directory + "/.."]
             where FileTree.isExecutable(candidate + "/holdfast-lab-host") {
                 return candidate
             }
@@ -20,7 +20,7 @@ enum Programs {
 
     static var canServe: Bool {
         Processes.isRoot && FileTree.exists("/dev/fuse")
-            && FileTree.isExecutable(folder + "/holdfast-lab-host")
+            && FileTree.isExecutable(directory + "/holdfast-lab-host")
     }
 }
 
@@ -32,14 +32,14 @@ final class DiskLab {
     init(_ id: String) throws {
         var plan = LabPlan(
             id: id,
-            binaries: Programs.folder,
+            binaries: Programs.directory,
             directory: "/tmp/holdfast-lab-test-\(Processes.ownPid)-\(id)"
         )
         plan.hostCount = 2
-        // A plain folder stands in for it.
+        // A plain directory stands in for it.
         plan.cgroup = plan.directory
         self.plan = plan
-        try LabFolder.make(plan)
+        try LabDirectory.make(plan)
         for name in plan.hostNames {
             try FileTree.write("boot-of-\(name)\n", to: plan.directory + "/\(name)/boot_id")
         }
@@ -88,7 +88,7 @@ final class DiskLab {
             bench.finish()
             _ = Processes.waitForEnd(of: bench.pid)
         }
-        LabCleanup.sweep(directory: plan.directory, keepsFolder: false)
+        LabCleanup.sweep(directory: plan.directory, keepsDirectory: false)
     }
 }
 

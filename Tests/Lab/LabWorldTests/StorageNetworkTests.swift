@@ -32,8 +32,8 @@ struct StorageNetworkTests {
         #expect(place(.block).address == "/d/lab2/statefile-device")
         #expect(place(.iscsi).address.hasPrefix("iscsi://holdfast@10.78.1.100,10.78.2.100/iqn."))
         #expect(place(.iscsi).settings["statefile.initiator-name"] == "iqn.2026-01.invalid.holdfast:t-lab2")
-        let folder = "nfs://10.78.1.100/d/disks/server/statefile"
-        #expect(place(.nfs).address == folder + "?nfsport=2049&mountport=20048")
+        let directory = "nfs://10.78.1.100/d/disks/server/statefile"
+        #expect(place(.nfs).address == directory + "?nfsport=2049&mountport=20048")
     }
 
     @Test("no server has a fault that its kind cannot have")

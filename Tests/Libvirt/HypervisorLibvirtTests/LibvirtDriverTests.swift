@@ -165,7 +165,7 @@ extension LibvirtTests {
         }
 
         private func startByHand() throws {
-            let file = ground.folder(of: 0) + "/stranger.xml"
+            let file = ground.directory(of: 0) + "/stranger.xml"
             try FileTree.write(order.definition, to: file)
             #expect(ground.ask(0, "create", file).contains("created"))
         }
@@ -198,7 +198,7 @@ extension LibvirtTests {
             let driver = try makeDriver()
             defer { clear(driver) }
             try start(driver)
-            let file = ground.folder(of: 0) + "/contract.save"
+            let file = ground.directory(of: 0) + "/contract.save"
             #expect(ground.ask(0, "save", "contract", file).contains("saved"))
             #expect(end(driver)?.cause == .saved)
             #expect(ground.ask(0, "restore", file).contains("restored"))
@@ -213,7 +213,7 @@ extension LibvirtTests {
         func autostart() throws {
             let driver = try #require(try makeDriver() as? LibvirtDriver)
             let uuid = try DomainXML(order.definition).uuid
-            let file = ground.folder(of: 0) + "/defined.xml"
+            let file = ground.directory(of: 0) + "/defined.xml"
             try FileTree.write(order.definition, to: file)
             #expect(ground.ask(0, "define", file).contains("defined"))
             #expect(ground.ask(0, "autostart", "contract").contains("marked as autostarted"))
@@ -243,10 +243,10 @@ struct TestDriverTests {
             + "<devices>\(devices)</devices></domain>"
     }
 
-    private func makeDriver(_ folder: String) throws -> LibvirtDriver {
+    private func makeDriver(_ directory: String) throws -> LibvirtDriver {
         try LibvirtDriver(
             LibvirtAddress(uri: "test:///default", runDirectory: nil, migrationURI: "test:///default"),
-            DriverSettings(boot: "boot-1", directory: folder, guestCgroup: nil, totalMiB: 1024)
+            DriverSettings(boot: "boot-1", directory: directory, guestCgroup: nil, totalMiB: 1024)
         )
     }
 
@@ -274,14 +274,14 @@ struct TestDriverTests {
 
     @Test("it lists the domain that libvirt's test driver always has, adopts it, and reports its end")
     func listing() throws {
-        let folder = "/tmp/holdfast-libvirt-test-\(Processes.ownPid)"
-        defer { FileTree.removeAll(folder) }
-        let driver = try makeDriver(folder)
+        let directory = "/tmp/holdfast-libvirt-test-\(Processes.ownPid)"
+        defer { FileTree.removeAll(directory) }
+        let driver = try makeDriver(directory)
         #expect(try driver.findGuests().isEmpty)
         _ = driver.ended()
         #expect(driver.guests().map(\.name) == ["test"])
         #expect(driver.guests().first?.orderID == nil)
-        let other = try makeDriver(folder)
+        let other = try makeDriver(directory)
         _ = try other.findGuests()
         _ = other.ended()
         #expect(throws: HypervisorError.self) { try other.adopt(order(uuid: Self.uuid)) }

@@ -24,26 +24,26 @@ final class LibvirtGround: DriverGround {
 
     private static let root = "/tmp/holdfast-libvirt-\(Processes.ownPid)"
 
-    /// One libvirtd with its folders.
+    /// One libvirtd with its directories.
     final class Daemon: Sendable {
-        let folder: String
+        let directory: String
         let home: LibvirtHome
 
         init(_ number: Int) throws(LabError) {
             if number == 0 { atexit { FileTree.removeAll(LibvirtGround.root) } }
-            folder = "\(LibvirtGround.root)/\(number)"
+            directory = "\(LibvirtGround.root)/\(number)"
             var home = LibvirtHome(
                 host: "contract\(number)",
-                run: folder + "/run",
-                state: folder + "/state",
+                run: directory + "/run",
+                state: directory + "/state",
                 address: "127.0.0.1",
                 port: 17_000 + Int(Processes.ownPid) % 200 * 200 + number * 100
             )
             home.neighbours = ["contract0", "contract1"]
             self.home = home
-            let (disks, boot) = (LibvirtGround.root + "/disks", folder + "/boot")
-            try FileTree.makeFolder(disks)
-            try FileTree.makeFolder(boot)
+            let (disks, boot) = (LibvirtGround.root + "/disks", directory + "/boot")
+            try FileTree.makeDirectory(disks)
+            try FileTree.makeDirectory(boot)
             if !FileTree.exists(disks + "/contract.disk") {
                 let disk = try LabDescriptor(
                     path: disks + "/contract.disk",
@@ -59,7 +59,7 @@ final class LibvirtGround: DriverGround {
         /// Restarted when it ends, as systemd would; it ends with its thread, and that one with this
         /// process.
         func start() throws(LabError) {
-            let (path, command) = (folder + "/daemon.log", home.command)
+            let (path, command) = (directory + "/daemon.log", home.command)
             do throws(SystemError) {
                 _ = try PlatformThread.start(name: "libvirtd") {
                     let start = ProgramStart(command.path, command.arguments)
@@ -78,15 +78,15 @@ final class LibvirtGround: DriverGround {
     }
 
     func makeDriver(host: Int) throws -> any HypervisorDriver {
-        let (folder, home) = (daemons[host].folder, daemons[host].home)
+        let (directory, home) = (daemons[host].directory, daemons[host].home)
         return try LibvirtDriver(
             LibvirtAddress(uri: home.uri, runDirectory: home.pidFiles, migrationURI: home.migrationURI),
-            DriverSettings(boot: "boot-1", directory: folder + "/guests", guestCgroup: nil, totalMiB: 1024)
+            DriverSettings(boot: "boot-1", directory: directory + "/guests", guestCgroup: nil, totalMiB: 1024)
         )
     }
 
     /// The lab's guest, with a disk that it cannot write: libvirt migrates one that it can only where it
-    /// knows the disk's file system as a shared one, and the folder of this test is none.
+    /// knows the disk's file system as a shared one, and the directory of this test is none.
     static let definition = LibvirtGuest(name: "contract", number: 1).definition.split(
         separator: "<target dev='vdb' bus='virtio'/>"
     ).joined(separator: "<target dev='vdb' bus='virtio'/><readonly/>")
@@ -112,7 +112,7 @@ final class LibvirtGround: DriverGround {
 
     func migrationURI(of host: Int) -> String { daemons[host].home.migrationURI }
 
-    func folder(of host: Int) -> String { daemons[host].folder }
+    func directory(of host: Int) -> String { daemons[host].directory }
 
     func pid(ofDaemon host: Int) -> Int32? {
         SmallFile.firstLine(of: daemons[host].home.run + "/libvirtd.pid").flatMap { Int32($0) }

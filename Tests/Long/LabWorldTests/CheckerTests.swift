@@ -14,8 +14,8 @@ private final class WrittenLab {
         directory = "/tmp/holdfast-checker-\(Processes.ownPid)-\(name)"
         paths = LabPaths(root: directory)
         FileTree.removeAll(directory)
-        try FileTree.makeFolder(paths.writeLogs)
-        try FileTree.makeFolder(paths.guestDisks)
+        try FileTree.makeDirectory(paths.writeLogs)
+        try FileTree.makeDirectory(paths.guestDisks)
         var plan = LabPlan(id: "checker", binaries: "/nowhere", directory: directory)
         plan.guestsAreEmulated = guestsAreEmulated
         try FileTree.write(LabJSON.line(plan), to: paths.plan)
@@ -94,7 +94,7 @@ private struct Writers {
 struct CheckerTests {
     /// What does not depend on when it was asked.
     private func verdict(_ report: CheckReport) -> [String] {
-        report.findings.map { "\($0.kind) \($0.sentence)" } + report.runs.map { "\($0)" }
+        report.findings.map { "\($0.kind) \($0.message)" } + report.runs.map { "\($0)" }
             + ["\(report.writeCount) \(report.unreadableLineCount)"]
     }
 

@@ -128,13 +128,13 @@ struct FlightRecorderTests {
         }
     }
 
-    @Test func lastWordsReportReasonFiguresAndWhatCameLast() throws {
+    @Test func fenceReasonReportReasonFiguresAndWhatCameLast() throws {
         let world = try Self.world(2)
         world.run(for: .seconds(60))
         world.network.isCut = { _, _ in true }
         world.disk.isLost = true
         world.run(for: .seconds(15))
-        let words = try #require(world.hosts[0].status).peers[HostIndex(0)].lastWords.text
+        let words = try #require(world.hosts[0].status).peers[HostIndex(0)].fenceReason.text
         #expect(words.hasPrefix("fenced itself: it reached neither its storage nor enough hosts; epoch "))
         #expect(words.contains(", heard 0 of 1 other members; last round "))
         #expect(words.contains(", write failed, read failed; #1 heard "), "\(words)")

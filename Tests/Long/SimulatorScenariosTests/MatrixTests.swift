@@ -8,8 +8,8 @@ import Testing
 @Suite("The fault matrix and its bars [LIVE-2]", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct MatrixTests {
     private static func rows() throws -> [MatrixRow] {
-        try ScenarioFolder.paths(in: "matrix").map { path in
-            let scenario = try ScenarioFolder.scenario(path)
+        try ScenarioDirectory.paths(in: "matrix").map { path in
+            let scenario = try ScenarioDirectory.scenario(path)
             let name = path.split(separator: "/").last.map(String.init) ?? path
             return MatrixRow(name: name, scenario, scenario.play())
         }
@@ -36,7 +36,9 @@ struct MatrixTests {
 
     @Test("docs/internals/matrix.md is what the matrix prints")
     func document() throws {
-        #expect(try ScenarioFolder.text(of: "docs/internals/matrix.md") == MatrixTable.markdown(Self.rows()))
+        #expect(
+            try ScenarioDirectory.text(of: "docs/internals/matrix.md") == MatrixTable.markdown(Self.rows())
+        )
     }
 
     @Test(

@@ -89,9 +89,9 @@ struct PlayerTests {
         #expect(playback.finding?.broke == "lab3 does not fence")
     }
 
-    @Test("what once broke a promise holds now", arguments: try ScenarioFolder.paths(in: "found"))
+    @Test("what once broke a promise holds now", arguments: try ScenarioDirectory.paths(in: "found"))
     func foundBefore(path: String) throws {
-        let playback = try ScenarioFolder.scenario(path).play()
+        let playback = try ScenarioDirectory.scenario(path).play()
         #expect(playback.failure == nil, "\(playback.failure ?? "")")
     }
 }

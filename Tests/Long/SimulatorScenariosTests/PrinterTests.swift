@@ -14,8 +14,10 @@ struct PrinterTests {
     }
 
     @Test("every scenario of the source tree", arguments: ["matrix", "hosts", "operators", "found"])
-    func files(folder: String) throws {
-        for path in try ScenarioFolder.paths(in: folder) { try comesBack(ScenarioFolder.scenario(path)) }
+    func files(directory: String) throws {
+        for path in try ScenarioDirectory.paths(in: directory) {
+            try comesBack(ScenarioDirectory.scenario(path))
+        }
     }
 
     @Test("what swarms draw", arguments: 1...6)
@@ -56,24 +58,24 @@ struct PrinterTests {
     }
 
     /// Reads and writes each sentence of a table with each of its blanks' samples.
-    private func comeBack<Meaning: Equatable>(_ sentences: Sentences<Meaning>) throws {
-        for sentence in sentences.table {
-            let blanks = sentence.pieces.compactMap { piece -> Blank? in
+    private func comeBack<Meaning: Equatable>(_ messages: Sentences<Meaning>) throws {
+        for message in messages.table {
+            let blanks = message.pieces.compactMap { piece -> Blank? in
                 if case .blank(let blank) = piece { blank } else { nil }
             }
             let samples = blanks.map(Self.samples)
             for turn in 0..<(samples.map(\.count).max() ?? 1) {
-                let meaning = sentence.read(Fields(samples.map { $0[turn % $0.count] }))
-                let text = sentences.text(of: meaning)
+                let meaning = message.read(Fields(samples.map { $0[turn % $0.count] }))
+                let text = messages.text(of: meaning)
                 let words = text.split { $0 == " " || $0 == "," }
-                let read = try sentences.read(words[...])
+                let read = try messages.read(words[...])
                 #expect(read == meaning, "\(text)")
             }
         }
     }
 
     @Test("every sentence of the language")
-    func sentences() throws {
+    func messages() throws {
         try comeBack(ActSentences.all)
         try comeBack(ExpectationSentences.all)
         try comeBack(LineSentences.all)
@@ -94,11 +96,11 @@ struct PrinterTests {
     )
     func noLengths(text: String) { #expect(SpanText.read(text[...]) == nil) }
 
-    @Test("the folder's README shows every sentence")
+    @Test("the directory's README shows every sentence")
     func manual() throws {
-        let readme = try ScenarioFolder.text(of: "Tests/Scenarios/README.md")
-        for (_, sentences) in Scenario.language {
-            for sentence in sentences { #expect(readme.contains(sentence), "\(sentence)") }
+        let readme = try ScenarioDirectory.text(of: "Tests/Scenarios/README.md")
+        for (_, messages) in Scenario.language {
+            for message in messages { #expect(readme.contains(message), "\(message)") }
         }
     }
 }

@@ -4,8 +4,9 @@ import Testing
 
 /// libvirt's RELAX NG schema of a domain.
 private struct Grammar {
-    /// `LIBVIRT_SCHEMAS` names the folder of another version.
-    static let folder = ProcessInfo.processInfo.environment["LIBVIRT_SCHEMAS"] ?? "/usr/share/libvirt/schemas"
+    /// `LIBVIRT_SCHEMAS` names the directory of another version.
+    static let directory =
+        ProcessInfo.processInfo.environment["LIBVIRT_SCHEMAS"] ?? "/usr/share/libvirt/schemas"
 
     private var patterns: [String: [XMLTree]] = [:]
     private var files: Set<String> = []
@@ -14,7 +15,9 @@ private struct Grammar {
 
     private mutating func read(_ file: String) throws {
         guard files.insert(file).inserted else { return }
-        var rest = [try XMLTree(parsing: String(contentsOfFile: "\(Self.folder)/\(file)", encoding: .utf8))]
+        var rest = [
+            try XMLTree(parsing: String(contentsOfFile: "\(Self.directory)/\(file)", encoding: .utf8))
+        ]
         while let node = rest.popLast() {
             if node.name == "define" { patterns[node.attributes["name"] ?? "", default: []].append(node) }
             if node.name == "include" { try read(node.attributes["href"] ?? "") }
@@ -66,7 +69,7 @@ struct DomainSchemaTests {
     @Test(
         "every part of the installed schema is classified",
         .enabled(
-            if: FileManager.default.fileExists(atPath: Grammar.folder),
+            if: FileManager.default.fileExists(atPath: Grammar.directory),
             "libvirt's schemas are not installed"
         )
     )

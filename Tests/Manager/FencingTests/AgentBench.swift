@@ -6,7 +6,7 @@ import PoolModel
 /// A decider on lab1, the master of three hosts with the profile `default`, and the reports that it gets.
 struct AgentBench {
     var decider: FenceAgentDecider
-    var lives = IncarnationsReport()
+    var incarnations = IncarnationsReport()
     var now = MonotonicInstant(nanoseconds: 1_000_000_000_000)
     /// The rows that show signs of life.
     var living: Set = [1, 2]
@@ -28,9 +28,9 @@ struct AgentBench {
         var trust = AgentTrust()
         for level in FenceLevel.all(of: agents) { trust.set(level.proofID, isVerified: isVerified) }
         decider.step(.trustSeen(trust), now: now, into: &orders)
-        (lives.own, lives.master, lives.isActive) = ("lab1", "lab1", true)
-        (lives.networkTimeoutMilliseconds, lives.storageTimeoutMilliseconds) = (5000, 3000)
-        lives.hosts = (0..<3).map { row in
+        (incarnations.own, incarnations.master, incarnations.isActive) = ("lab1", "lab1", true)
+        (incarnations.networkTimeoutMilliseconds, incarnations.storageTimeoutMilliseconds) = (5000, 3000)
+        incarnations.hosts = (0..<3).map { row in
             var host = IncarnationsReport.Host(name: "lab\(row + 1)", row: row)
             (host.number, host.newestNumber, host.isMember, host.phase, host.isHeard) = (
                 4, 4, true, .member, true
@@ -63,9 +63,9 @@ struct AgentBench {
     mutating func pass(_ seconds: Double = 0.5) {
         for _ in 0..<Int(seconds * 2) {
             now = now + .milliseconds(500)
-            if hasStorage { lives.lastRoundNanoseconds = now.nanoseconds - 1 }
-            for row in living { lives.hosts[row].lastSignNanoseconds = now.nanoseconds }
-            step(.livesSeen(lives))
+            if hasStorage { incarnations.lastRoundNanoseconds = now.nanoseconds - 1 }
+            for row in living { incarnations.hosts[row].lastSignNanoseconds = now.nanoseconds }
+            step(.incarnationsSeen(incarnations))
         }
     }
 
@@ -78,9 +78,9 @@ struct AgentBench {
     /// A host has been silent for Tn, and view 7 removes it.
     mutating func lose(_ row: Int = 1, _ reason: RemovalWord = .silent) {
         living.remove(row)
-        lives.hosts[row].lastSignNanoseconds = (now - .seconds(5)).nanoseconds
-        (lives.hosts[row].isMember, lives.hosts[row].isHeard) = (false, false)
-        (lives.hosts[row].reason, lives.hosts[row].removedIn) = (reason, 7)
+        incarnations.hosts[row].lastSignNanoseconds = (now - .seconds(5)).nanoseconds
+        (incarnations.hosts[row].isMember, incarnations.hosts[row].isHeard) = (false, false)
+        (incarnations.hosts[row].reason, incarnations.hosts[row].removedIn) = (reason, 7)
     }
 
     /// Plays a successful *off* and *status* of one agent, and one more round.

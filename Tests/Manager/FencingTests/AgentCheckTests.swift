@@ -23,7 +23,7 @@ struct AgentCheckTests {
     @Test("one host alerts the second failure in a row, and the repair", arguments: ["lab1", "lab2", "lab3"])
     func alerts(master: String) {
         var bench = AgentBench([AgentBench.agent("ipmi")])
-        bench.lives.master = master
+        bench.incarnations.master = master
         bench.pass()
         bench.answer(.failed("no route"))
         #expect(bench.states == [.failing] && bench.notices.isEmpty)

@@ -32,12 +32,12 @@ struct LockReleaseTests {
             reports[row] = report
         }
         bench.lose()
-        bench.lives.hosts[1].isCertified = true
+        bench.incarnations.hosts[1].isCertified = true
     }
 
     private mutating func due(after seconds: Double = 0.5) -> [LockReleaseDecider.Target] {
         bench.pass(seconds)
-        return decider.due(bench.lives, reports, now: bench.now, into: &notices)
+        return decider.due(bench.incarnations, reports, now: bench.now, into: &notices)
     }
 
     @Test("the master takes over each client of a dead host once")
@@ -59,14 +59,14 @@ struct LockReleaseTests {
     mutating func never(variant: Int) {
         runOnCeph("10.0.0.2:0/7", row: 1)
         switch variant {
-        case 0: bench.lives.hosts[1].isCertified = false
-        case 1: bench.lives.hosts[1].isMember = true
-        case 2: bench.lives.hosts[1].reason = .left
-        case 3: bench.lives.hosts[1].phase = .left
-        case 4: bench.lives.hosts[1].newestNumber = 5
-        case 5: bench.lives.master = "lab3"
+        case 0: bench.incarnations.hosts[1].isCertified = false
+        case 1: bench.incarnations.hosts[1].isMember = true
+        case 2: bench.incarnations.hosts[1].reason = .left
+        case 3: bench.incarnations.hosts[1].phase = .left
+        case 4: bench.incarnations.hosts[1].newestNumber = 5
+        case 5: bench.incarnations.master = "lab3"
         case 6: reports[1]?.number = 3
-        case 7: bench.lives.hosts[1].lastSignNanoseconds = nil
+        case 7: bench.incarnations.hosts[1].lastSignNanoseconds = nil
         default: bench.pass(300)
         }
         let targets = due()
@@ -108,9 +108,9 @@ struct LockReleaseTests {
             mount.ownAddress = "10.0.0.\(row + 1)"
             reports[row]?.facts?.nfsMounts = [mount]
         }
-        bench.lives.hosts[1].isCertified = false
+        bench.incarnations.hosts[1].isCertified = false
         let early = due()
-        bench.lives.hosts[1].isCertified = true
+        bench.incarnations.hosts[1].isCertified = true
         let targets = due()
         reports[2]?.facts?.nfsMounts?[0].ownAddress = "10.0.0.2"
         let shared = due()
@@ -143,7 +143,7 @@ struct LockReleaseTests {
 
     @Test("only a plain NFSv4.1 or 4.2 mount has a client name")
     func table() {
-        #expect(LockReleaseTests.mounts("a").map(\.folder) == ["/srv/my disks", "/srv/iso"])
+        #expect(LockReleaseTests.mounts("a").map(\.directory) == ["/srv/my disks", "/srv/iso"])
         let others = [
             "vers=3,proto=tcp,sec=sys", "vers=4.0,proto=tcp,sec=sys", "vers=4.2,proto=tcp,sec=krb5",
         ]

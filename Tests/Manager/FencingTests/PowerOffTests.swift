@@ -28,21 +28,24 @@ struct PowerOffTests {
         #expect(bench.proofs.map { "\($0.host) \($0.removedIn)" } == ["lab2 7"])
     }
 
-    @Test("no agent is asked unless the master sees a life that a view removed as failed", arguments: 0..<12)
+    @Test(
+        "no agent is asked unless the master sees an incarnation that a view removed as failed",
+        arguments: 0..<12
+    )
     func spared(variant: Int) {
         var bench = bench()
         switch variant {
-        case 0: (bench.lives.hosts[1].isMember, bench.lives.hosts[1].reason) = (true, nil)
-        case 1: bench.lives.hosts[1].reason = .left
-        case 2: bench.lives.hosts[1].reason = .askedOut
-        case 3: bench.lives.hosts[1].reason = .formedWithout
-        case 4: bench.lives.hosts[1].phase = .leaving
-        case 5: bench.lives.hosts[1].phase = .disabled
-        case 6: bench.lives.hosts[1].phase = .unguarded
-        case 7: bench.lives.hosts[1].newestNumber = 5
-        case 8: bench.lives.hosts[1].isCertified = true
-        case 9: bench.lives.master = "lab3"
-        case 10: bench.lives.isActive = false
+        case 0: (bench.incarnations.hosts[1].isMember, bench.incarnations.hosts[1].reason) = (true, nil)
+        case 1: bench.incarnations.hosts[1].reason = .left
+        case 2: bench.incarnations.hosts[1].reason = .askedOut
+        case 3: bench.incarnations.hosts[1].reason = .formedWithout
+        case 4: bench.incarnations.hosts[1].phase = .leaving
+        case 5: bench.incarnations.hosts[1].phase = .disabled
+        case 6: bench.incarnations.hosts[1].phase = .unguarded
+        case 7: bench.incarnations.hosts[1].newestNumber = 5
+        case 8: bench.incarnations.hosts[1].isCertified = true
+        case 9: bench.incarnations.master = "lab3"
+        case 10: bench.incarnations.isActive = false
         default: bench.hasStorage = false
         }
         bench.pass(30)
@@ -73,16 +76,16 @@ struct PowerOffTests {
         #expect(bench.notices == [.fenceAgentFailed, .fenceAgentFailed] && bench.proofs.isEmpty)
     }
 
-    @Test("a new life, a new master, a certificate or a reused row cancels a call", arguments: 0..<4)
+    @Test("a new incarnation, a new master, a certificate or a reused row cancels a call", arguments: 0..<4)
     func cancelled(variant: Int) {
         var bench = bench()
         bench.pass()
         let call = bench.calls[0]
         switch variant {
-        case 0: bench.lives.hosts[1].newestNumber = 5
-        case 1: bench.lives.master = "lab3"
-        case 2: bench.lives.hosts[1].isCertified = true
-        default: bench.lives.hosts[1].name = "lab9"
+        case 0: bench.incarnations.hosts[1].newestNumber = 5
+        case 1: bench.incarnations.master = "lab3"
+        case 2: bench.incarnations.hosts[1].isCertified = true
+        default: bench.incarnations.hosts[1].name = "lab9"
         }
         bench.pass()
         bench.step(.callEnded(call.id, .done))
@@ -98,7 +101,7 @@ struct PowerOffTests {
         bench.confirmOff()
         bench.pass(3)
         #expect(bench.open.isEmpty && bench.proofs.count > 1, "the proof is repeated until it counts")
-        bench.lives.hosts[1].isCertified = true
+        bench.incarnations.hosts[1].isCertified = true
         bench.pass()
         #expect(bench.open == (isWanted ? ["on ipmi"] : []))
     }
@@ -108,9 +111,9 @@ struct PowerOffTests {
         var bench = bench([AgentBench.agent("ipmi", on: true)])
         bench.pass()
         bench.confirmOff()
-        bench.lives.hosts[1].isCertified = true
+        bench.incarnations.hosts[1].isCertified = true
         bench.pass()
-        (bench.lives.hosts[1].number, bench.lives.hosts[1].isMember) = (5, true)
+        (bench.incarnations.hosts[1].number, bench.incarnations.hosts[1].isMember) = (5, true)
         bench.pass()
         bench.answer(.failed("no answer"))
         #expect(bench.notices == [.powerSwitched])
@@ -120,7 +123,7 @@ struct PowerOffTests {
     func onAfterOff() {
         var bench = bench([AgentBench.agent("ipmi", on: true)])
         bench.pass()
-        bench.lives.hosts[1].isCertified = true
+        bench.incarnations.hosts[1].isCertified = true
         bench.pass(5)
         #expect(bench.open == ["off ipmi"])
         bench.answer(.failed("no answer"))

@@ -20,9 +20,9 @@ struct DeviceIdentityTests {
     func sysfs(files: [String: String], id: String?) throws {
         let root = FileManager.default.temporaryDirectory.path + "/holdfast-sysfs-\(UUID().uuidString)"
         defer { try? FileManager.default.removeItem(atPath: root) }
-        for folder in ["8:0/dm", "8:0/device", "device"] {
+        for directory in ["8:0/dm", "8:0/device", "device"] {
             try FileManager.default.createDirectory(
-                atPath: root + "/dev/block/" + folder,
+                atPath: root + "/dev/block/" + directory,
                 withIntermediateDirectories: true
             )
         }

@@ -56,7 +56,7 @@ final class DiskRegisterTests {
         let vms = [(db, "db"), (web, webDisk)].compactMap { uuid, disk in
             disk.map { disk in
                 let text = definition(uuid, disk: disk)
-                var vm = TrackedVM(uuid: uuid, definition: text, isWantedOn: true, firmware: FirmwarePlan())
+                var vm = TrackedVM(uuid: uuid, definition: text, isDesiredOn: true, firmware: FirmwarePlan())
                 vm.name = uuid == db ? "db" : "web"
                 if uuid == db { change(&vm) }
                 return vm
@@ -77,7 +77,7 @@ final class DiskRegisterTests {
         var vm = TrackedVM(
             uuid: db,
             definition: definition(db, disk: "missing"),
-            isWantedOn: true,
+            isDesiredOn: true,
             firmware: FirmwarePlan()
         )
         vm.definitionHash = "old"
@@ -86,7 +86,8 @@ final class DiskRegisterTests {
         #expect(inspector.obstacles[db]?.check == .disks)
         #expect(try obstacle(webDisk: nil) == nil)
         #expect(
-            inspector.obstacles.isEmpty && inspector.checks(failedTrials: [:])[db]?.definitionHash == "old"
+            inspector.obstacles.isEmpty
+                && inspector.checks(failedTestFailovers: [:])[db]?.definitionHash == "old"
         )
     }
 

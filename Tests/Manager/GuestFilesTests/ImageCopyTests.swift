@@ -9,11 +9,11 @@ final class ImageCopyTests {
     private let data = [UInt8](repeating: 7, count: 1 << 16)
 
     init() throws {
-        try Folder.make(root)
+        try Directory.make(root)
         try WholeFile.write([data], as: "base", in: root)
     }
 
-    deinit { try? Folder.remove(root) }
+    deinit { try? Directory.remove(root) }
 
     private func image(_ name: String, _ options: String...) throws -> ImageLayer {
         let path = root + "/" + name
@@ -26,7 +26,7 @@ final class ImageCopyTests {
         _ = try image("middle", "-F", "raw", "-b", "base")
         let top = try image("top", "-F", "qcow2", "-b", "middle")
         try WholeFile.write([[1]], as: "canary", in: root)
-        try Folder.makeLink(root + "/copy", to: "canary")
+        try Directory.makeLink(root + "/copy", to: "canary")
         #expect(try top.bytesOfCopy(isWhole: true) == data.count)
         try top.copy(to: root + "/copy", bandwidthMiB: nil) { _ in true }
         try ProgramRun.tool("/usr/bin/qemu-img", ["compare", root + "/copy", root + "/base"])

@@ -19,7 +19,7 @@ struct RBDTests {
         let disks = try RBDTests.disks(
             "<disk><source protocol='rbd' name='rbd/a'/><target dev='vda'/></disk>"
         )
-        state.track("a", disks: disks, isWantedOn: true)
+        state.track("a", disks: disks, isDesiredOn: true)
         _ = state.update(["a": run])
     }
 

@@ -12,9 +12,9 @@ final class StorageCounterTests {
     private let root = "/tmp/holdfast-counters-\(KernelRandom.bits64())"
     private let (writer, reader) = (CounterStore(hostName: "a"), CounterStore(hostName: "b"))
 
-    init() throws { try Folder.make(root + "/share") }
+    init() throws { try Directory.make(root + "/share") }
 
-    deinit { try? Folder.remove(root) }
+    deinit { try? Directory.remove(root) }
 
     private func series() throws -> String {
         try #require(writer.series(in: [root + "/share"], for: "vm").values.first?.id)
@@ -27,7 +27,7 @@ final class StorageCounterTests {
     @Test("a copy passes only until a higher value is reported")
     func copy() throws {
         let id = try series()
-        try Folder.make(root + "/copy")
+        try Directory.make(root + "/copy")
         try CounterFile(directory: root + "/copy", id: id)?.write(1)
         reader.track(reported: writer.written)
         #expect(try finding(id, in: "/copy") == .current)
@@ -43,7 +43,7 @@ final class StorageCounterTests {
         let file = try #require(CounterFile(directory: root + "/share", id: id))
         try file.remove()
         try WholeFile.write([Array("7\n".utf8)], as: "secret", in: root)
-        try Folder.makeLink(root + "/share/.holdfast/" + id, to: root + "/secret")
+        try Directory.makeLink(root + "/share/.holdfast/" + id, to: root + "/secret")
         #expect(throws: SystemError.self) { try file.write(2) }
         #expect(try ![.current, .behind].contains(finding(id, in: "/share")))
         #expect(CounterFile(directory: root, id: "../secret") == nil)

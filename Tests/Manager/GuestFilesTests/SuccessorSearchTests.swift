@@ -18,9 +18,9 @@ final class SuccessorSearchTests {
     private var isExplained: (String, FileStatus) -> Bool = { _, _ in false }
 
     init() throws {
-        for folder in ["vms", "other/deep"] {
+        for directory in ["vms", "other/deep"] {
             try FileManager.default.createDirectory(
-                atPath: root + "/" + folder,
+                atPath: root + "/" + directory,
                 withIntermediateDirectories: true
             )
         }
@@ -30,12 +30,17 @@ final class SuccessorSearchTests {
 
     deinit { try? FileManager.default.removeItem(atPath: root) }
 
-    private func make(_ name: String, at time: Double, folderAt folderTime: Double = 900, bytes: Int = 4096)
+    private func make(
+        _ name: String,
+        at time: Double,
+        directoryAt directoryTime: Double = 900,
+        bytes: Int = 4096
+    )
         throws
     {
         let path = root + "/" + name
         try Data(repeating: 1, count: bytes).write(to: URL(filePath: path))
-        for (path, time) in [(path, time), (DiskImages.folder(of: path), folderTime)] {
+        for (path, time) in [(path, time), (DiskImages.directory(of: path), directoryTime)] {
             try FileManager.default.setAttributes(
                 [.modificationDate: Date(timeIntervalSince1970: time)],
                 ofItemAtPath: path
@@ -58,7 +63,7 @@ final class SuccessorSearchTests {
         ]
     )
     func times(written: Double, created: Double, counts: Bool) throws {
-        try make("other/deep/copy", at: written, folderAt: created)
+        try make("other/deep/copy", at: written, directoryAt: created)
         #expect(isDoubted == counts)
     }
 

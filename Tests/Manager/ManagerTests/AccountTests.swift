@@ -58,7 +58,7 @@ struct AccountTests {
         pool.reports[0]?.totalMiB = 200
         for _ in 0..<3 { try kill() }
         #expect(pool.place("db") == nil && codes == [.vmHalted])
-        #expect(pool.record.ledger.failures.map(\.cause) == [.silent, .silent, .silent])
+        #expect(pool.record.history.failures.map(\.cause) == [.silent, .silent, .silent])
         pool.ask(StartRequest(name: "db"), with: &decider)
         settle()
         #expect(pool.place("db") != nil && codes.isEmpty)
@@ -111,7 +111,7 @@ struct AccountTests {
             )
         }
         settle()
-        #expect(pool.record.ledger.outages.map(\.began.earliest) == [100, 200])
+        #expect(pool.record.history.outages.map(\.began.earliest) == [100, 200])
     }
 
     @Test("suspects start after the other VMs, and one by one")
@@ -122,7 +122,9 @@ struct AccountTests {
             pool.record.update(name) { $0.health.suspicion = .init(hosts: ["lab5"], seconds: 0) }
         }
         try kill()
-        #expect(pool.record.ledger.entries.filter { $0.kind == .ordered }.suffix(2).map(\.vm) == ["z", "db"])
+        #expect(
+            pool.record.history.entries.filter { $0.kind == .ordered }.suffix(2).map(\.vm) == ["z", "db"]
+        )
         #expect(pool.place("a") == nil)
         pool.seconds += 20
         settle()
@@ -143,8 +145,8 @@ struct AccountTests {
         let pulledAt = Int64(pool.seconds)
         pool.seconds += 100
         try kill { ($0.fence, $0.storageLostAtNanoseconds) = (.guestDiskLost, pulledAt * 1_000_000_000) }
-        #expect(pool.record.ledger.failures.map(\.cause) == [.guestDiskLost])
-        #expect(pool.record.ledger.outages.map(\.began) == [TimeRange(pulledAt - 1, pulledAt + 2)])
+        #expect(pool.record.history.failures.map(\.cause) == [.guestDiskLost])
+        #expect(pool.record.history.outages.map(\.began) == [TimeRange(pulledAt - 1, pulledAt + 2)])
     }
 
     @Test("the last report of a host without the statefile is not current")
@@ -159,7 +161,7 @@ struct AccountTests {
         settle()
         pool.register("second", order: 1, with: &decider)
         settle()
-        #expect(codes == [.vmInLine] && Condition.Code.vmInLine.kind.alert == nil)
+        #expect(codes == [.vmQueued] && Condition.Code.vmQueued.kind.alert == nil)
     }
 
     @Test(
@@ -214,6 +216,6 @@ struct AccountTests {
     @Test("a change shows the old value")
     mutating func oldValue() {
         pool.ask(VMSettingsChange(name: "db", settings: ["order": "3"]), with: &decider)
-        #expect(pool.record.ledger.entries.last?.text == "test asked: set order=3 (was 0)")
+        #expect(pool.record.history.entries.last?.text == "test asked: set order=3 (was 0)")
     }
 }

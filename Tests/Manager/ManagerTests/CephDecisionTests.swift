@@ -86,7 +86,7 @@ struct CephDecisionTests {
         switch reason {
         case "is in maintenance":
             pool.ask(MaintenanceRequest(host: 0, isOn: true), with: &decider)
-        case "has just failed": pool.liveset.failed = [FailedLife(row: 0, number: 1, removedIn: 7)]
+        case "has just failed": pool.liveset.failed = [FailedIncarnation(row: 0, number: 1, removedIn: 7)]
         default: pool.reports[2]?.facts?.storageDuty?.obstacle = reason
         }
         var request = MaintenanceRequest(host: 2, isOn: true)

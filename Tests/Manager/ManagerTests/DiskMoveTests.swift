@@ -17,7 +17,7 @@ struct DiskMoveTests {
             pool.decide(&decider)
             pool.obey()
         }
-        _ = pool.ask(MoveDisksRequest(name: "db", id: 7, to: .folder(path: "/srv")), with: &decider)
+        _ = pool.ask(MoveDisksRequest(name: "db", id: 7, to: .directory(path: "/srv")), with: &decider)
     }
 
     private mutating func endStage(on hosts: [Int] = [1], failure: String? = nil) throws {
@@ -38,8 +38,8 @@ struct DiskMoveTests {
     mutating func everyHost() throws {
         try endStage(on: [0, 1])
         #expect(move?.stage == .checking)
-        try endStage(on: [2], failure: "there is no folder")
-        #expect(move?.failure?.description == "on lab3, there is no folder" && move?.copies == [])
+        try endStage(on: [2], failure: "there is no directory")
+        #expect(move?.failure?.description == "on lab3, there is no directory" && move?.copies == [])
     }
 
     @Test(

@@ -180,7 +180,7 @@ struct EmptyingTests {
         lab.ask(.stop(name: "a", isForced: true))
         lab.pool.end("a", outcome: .stopped)
         lab.wait(1)
-        #expect(lab.pool.record.ledger.outages.map { $0.ended != nil } == [true])
+        #expect(lab.pool.record.history.outages.map { $0.ended != nil } == [true])
     }
 
     @Test("--restart stops no VM for which the other hosts only lack the memory")
@@ -218,7 +218,7 @@ struct EmptyingTests {
     @Test("a migration leaves room for the VM that is restarted")
     func roomForRestart() {
         var lab = RunningPool(["fw": (0, 600), "web": (0, 300), "x": (1, 300), "y": (2, 600)])
-        lab.pool.reports[0]?.running[0].migrationBlocker = .sharedFolder
+        lab.pool.reports[0]?.running[0].migrationBlocker = .sharedDirectory
         var request = MaintenanceRequest(host: 0, isOn: true)
         request.restarts = true
         #expect(lab.ask(request) == nil)

@@ -32,14 +32,14 @@ struct FailoverTimesTests {
         pool.decide(&decider)
     }
 
-    private var phases: [Int]? { pool.record.ledger.entries.last?.failover?.phases.map(\.milliseconds) }
+    private var phases: [Int]? { pool.record.history.entries.last?.failover?.phases.map(\.milliseconds) }
 
     @Test("the line that reports the VM running holds all five phases, and the totals count them")
     mutating func allPhases() {
         lose(.restart)
         finishStart(after: 2.5)
         #expect(phases == [5000, 2000, 23_000, 1000, 2500])
-        let totals = pool.record.ledger.totals
+        let totals = pool.record.history.totals
         #expect(totals?.starts == ["requested": 1, "host-lost": 1])
         #expect(totals?.failovers["total"]?.sumMicroseconds == 33_500_000)
     }
@@ -56,7 +56,7 @@ struct FailoverTimesTests {
     mutating func unseen() {
         lose(.restart, isSeen: false)
         finishStart(after: 1)
-        #expect(phases == nil && pool.record.ledger.totals?.starts["host-lost"] == 1)
+        #expect(phases == nil && pool.record.history.totals?.starts["host-lost"] == 1)
     }
 
     @Test("an operator's later start of an unprotected VM is not a failover")
@@ -65,6 +65,6 @@ struct FailoverTimesTests {
         pool.seconds += 3600
         pool.ask(.start(name: "db", host: nil, overrides: nil), with: &decider)
         finishStart(after: 1)
-        #expect(pool.startOrder("db")?.isRunning == true && pool.record.ledger.totals?.lastFailover == nil)
+        #expect(pool.startOrder("db")?.isRunning == true && pool.record.history.totals?.lastFailover == nil)
     }
 }

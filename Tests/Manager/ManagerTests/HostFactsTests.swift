@@ -20,15 +20,15 @@ struct HostFactsTests {
     @Test("what passes by itself speaks against nothing; what needs a hand does")
     func joinObstacles() {
         func obstacles(_ word: JoinObstacleWord) -> [String] {
-            let report = JoinObstacleReport(obstacle: word, hosts: [], sentence: word.rawValue)
+            let report = JoinObstacleReport(obstacle: word, hosts: [], message: word.rawValue)
             return HostFacts(status { $0.joinObstacle = report }, watchdogObstacles: []).obstacles.map {
                 $0.text()
             }
         }
-        for word in [JoinObstacleWord.poolDisabled, .quarantine, .waitingForHosts] {
+        for word in [JoinObstacleWord.poolDisabled, .lateWriteWait, .waitingForHosts] {
             #expect(obstacles(word).isEmpty, "\(word)")
         }
-        #expect(obstacles(.heldOut) == ["it cannot be armed: held-out"])
+        #expect(obstacles(.quarantined) == ["it cannot be armed: quarantined"])
     }
 
     @Test("a watchdog speaks against a host only while it is not armed")

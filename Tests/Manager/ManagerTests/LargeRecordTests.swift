@@ -53,7 +53,7 @@ struct LargeRecordTests {
         let bench = try AreaBench(mebibytes: 256)
         var pool = SamplePool(vms: 10_000, hosts: 64)
         let times = pool.record.vms.map { ($0.uuid, 1_790_000_000 + Int64(pool.below(900_000))) }
-        pool.report.hypervisor?.inspection.proofs = TrialTimes(Dictionary(uniqueKeysWithValues: times))
+        pool.report.hypervisor?.inspection.proofs = TestFailoverTimes(Dictionary(uniqueKeysWithValues: times))
         let (writer, reader) = (bench.areas(of: 0), bench.areas(of: 1))
         _ = try writer.write(pool.payload())
         let room = writer.budget.room(for: pool.record)
@@ -61,7 +61,7 @@ struct LargeRecordTests {
             "10,000 VMs: \(bench.writtenBytes) bytes, \(writer.budget.stored.bytes) for definitions; \(room)"
         )
         #expect(room.vmLimit > 10_000 && room.warning?.contains("holdfast statefile move") == true)
-        #expect(writer.budget.stored.bytes <= 10_000 * RecordRoom.usualDefinitionBytes)
+        #expect(writer.budget.stored.bytes <= 10_000 * RecordCapacity.usualDefinitionBytes)
         _ = try reader.read(ReadingScope(), rowCount: 1)
         (bench.writtenBytes, bench.readBytes) = (0, 0)
         for index in 0..<10 {

@@ -245,7 +245,9 @@ struct ManagerLoopTests {
                 list(survivors[1])?.startOrders.first.map { $0.host > 0 && $0.isRunning } == true
             }
         )
-        let ordered = survivors[1].shared.view.core?.newestRecord?.ledger.entries.last { $0.kind == .ordered }
+        let ordered = survivors[1].shared.view.core?.newestRecord?.history.entries.last {
+            $0.kind == .ordered
+        }
         #expect(ordered?.proofs.map(\.clause) == [.tombstone])
         #expect(ordered?.proofs.first?.host == "lab1")
 
@@ -433,8 +435,8 @@ struct ManagerLoopTests {
         #expect(why?.vm.reason == VMStatus.running(host: "lab2").reason)
         // This driver checks nothing, so only the capacity has passed.
         #expect(why?.standbys.first?.checks.map(\.result) == [.unknown, .unknown, .unknown, .passed])
-        #expect(why?.sentences.first == "web runs on lab2")
-        #expect(try call(LedgerCommand())?.get().entries.map(\.kind) == [.request, .ordered, .running])
+        #expect(why?.messages.first == "web runs on lab2")
+        #expect(try call(HistoryCommand())?.get().entries.map(\.kind) == [.request, .ordered, .running])
         #expect(try call(HostWhyCommand(host: "lab2"))?.get().vms.map(\.name) == ["web"])
         #expect(try call(ManagerStatusCommand())?.get().role == .acting)
         guard case .failure(.refused(let failure))? = request(RemoveRequest(name: "web"), at: path, hosts)

@@ -131,7 +131,9 @@ struct ManagerStateTests {
         .payload(sequence: 1, RecordPayload(report: PoolFixture.report(2), master: record))
     }
 
-    @Test("an order of an old epoch is not carried out once the new one was shown, nor one for another life")
+    @Test(
+        "an order of an old epoch is not carried out once the new one was shown, nor one for another incarnation"
+    )
     func oldOrders() {
         var orders = OrderFollower(host: 1, boot: "boot-1", previous: nil)
         var liveset = PoolFixture().liveset
@@ -217,7 +219,7 @@ struct ManagerStateTests {
         #expect(orders.results.map(\.outcome) == [.failed])
     }
 
-    @Test("guests of an earlier life are killed, all of them when the host fences itself")
+    @Test("guests of an earlier incarnation are killed, all of them when the host fences itself")
     func leftovers() {
         var liveset = PoolFixture().liveset
         liveset.own = 1

@@ -54,7 +54,7 @@ struct MasterChangeTests {
         pool.decide(&decider)
         #expect(pool.startOrder("db")?.host == 2)
         #expect(pool.startOrder("db")?.cause == .found)
-        #expect(pool.record.ledger.entries.contains { $0.kind == .found })
+        #expect(pool.record.history.entries.contains { $0.kind == .found })
     }
 
     @Test("with a record area unreadable nothing is started before every host that may be alive has reported")
@@ -65,7 +65,7 @@ struct MasterChangeTests {
         pool.reports[2]?.seen = .zero
         pool.register("db", with: &decider)
         #expect(pool.place("db") == nil)
-        #expect(pool.record.vm("db")?.wait == .recordInDoubt(hosts: ["lab3"], isRestored: false))
+        #expect(pool.record.vm("db")?.wait == .recordUnverified(hosts: ["lab3"], isRestored: false))
         pool.reports[2] = PoolFixture.report(2)
         pool.decide(&decider)
         #expect(pool.place("db") != nil)

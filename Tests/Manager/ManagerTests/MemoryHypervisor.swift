@@ -105,12 +105,14 @@ final class MemoryHypervisor: HypervisorDriver {
     func askGuestAgent(_ uuid: String) -> MonotonicInstant? { nil }
 
     var isTrying: Bool { false }
-    var lastTrial: TrialOutcome { TrialOutcome(.notTried, "has no stand-ins") }
+    var lastTestFailover: TestFailoverOutcome { TestFailoverOutcome(.notTried, "has no test VMs") }
 
-    func dueTrial(after delay: TimeSpan) -> String? { nil }
-    func refusal(ofTrial uuid: String) -> TrialOutcome? { lastTrial }
-    func beginTrial(of uuid: String, isAwaited: Bool) { preconditionFailure("every trial is refused") }
-    func abortTrial() {}
+    func dueTestFailover(after delay: TimeSpan) -> String? { nil }
+    func refusal(ofTestFailover uuid: String) -> TestFailoverOutcome? { lastTestFailover }
+    func beginTestFailover(of uuid: String, isAwaited: Bool) {
+        preconditionFailure("every test failover is refused")
+    }
+    func abortTestFailover() {}
     func advance(_ moves: [DiskMove], on host: String) -> [DiskMoveStep] {
         preconditionFailure("its VMs have no disks")
     }

@@ -128,7 +128,9 @@ struct MoveTests {
         ]
         pool.decide(&decider)
         #expect(pool.hosts("db") == [1])
-        #expect(pool.record.ledger.entries.contains { $0.text.hasSuffix("gone (the operator cancelled it)") })
+        #expect(
+            pool.record.history.entries.contains { $0.text.hasSuffix("gone (the operator cancelled it)") }
+        )
     }
 
     @Test("a source that dies without its word is certified first, and the half that arrived is never run")
@@ -232,7 +234,7 @@ struct MoveTests {
         #expect(move?.text.contains("cannot leave lab2: somebody paused it") == true)
     }
 
-    @Test("a protected VM that fits nowhere blocks no move, because the move may make room for it")
+    @Test("a protected VM that fits nowhere blocks no move, because the move may free capacity for it")
     func makesRoom() {
         var pool = PoolFixture()
         var decider = RestartDecider()

@@ -47,9 +47,11 @@ struct NewerDefinitionTests {
         stop()
         defineCopy()
         #expect(
-            db?.preconditions.holds == [.definitionInDoubt(host: "lab3", disks: ["/new"], recorded: ["/old"])]
+            db?.preconditions.holds == [
+                .definitionAmbiguous(host: "lab3", disks: ["/new"], recorded: ["/old"])
+            ]
         )
-        #expect(lab.reports.vmConditions.map(\.code) == [.vmInDoubt])
+        #expect(lab.reports.vmConditions.map(\.code) == [.vmBlocked])
         #expect(lab.ask(MigrateRequest(name: "db", host: 0))?.contains("/new") == true)
         #expect(starts() == false)
         #expect(starts(isForced: true))

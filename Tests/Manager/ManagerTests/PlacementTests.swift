@@ -82,7 +82,7 @@ struct PlacementTests {
     func apart() throws {
         var lab = RunningPool(hosts: 2, ["a": (0, 100), "b": (1, 100)])
         #expect(lab.require(.apart, "a", "b") == nil)
-        #expect(try lab.answer().breach?.sentence.contains("the rule 'apart-a' leaves no host") == true)
+        #expect(try lab.answer().breach?.message.contains("the rule 'apart-a' leaves no host") == true)
         #expect(lab.losses(1) == ["b"])
         #expect(lab.reports.check("b").findings.map { $0.text() }.joined().contains("keeps them apart"))
         lab.lose(1)
@@ -217,7 +217,7 @@ struct PlacementTests {
     }
 
     @Test("a group is promised no more than its weakest VM")
-    func weakMate() throws {
+    func weakColocated() throws {
         var lab = RunningPool(hosts: 2, ["x": (0, 800), "m": (0, 100), "y": (1, 500)])
         lab.pool.check(on: 1, "x") { $0.start = .failed(.otherSecret(secret: "s")) }
         lab.require(.together, "x", "m")
@@ -267,7 +267,7 @@ struct PlacementTests {
         #expect(lab.pool.place("a") == 0)
     }
 
-    @Test("rebalancing fills an empty host, unless that costs a rule or the room for a failure")
+    @Test("rebalancing fills an empty host, unless that costs a rule or the capacity for a failure")
     func eveningOut() throws {
         func moves(_ lab: RunningPool, evensOut: Bool = true) throws -> [String] {
             let plan = try PoolQuestion(lab.saved).rebalancing(failures: 0, evensOut: evensOut)

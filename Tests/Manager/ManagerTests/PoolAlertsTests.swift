@@ -77,7 +77,7 @@ struct PoolAlertsTests {
         watch.fixture.certify(1)
         let found = watch.look()
         #expect(found.map(\.kind) == [.hostLost])
-        #expect(found.first?.subject == "lab2" && found.first?.sentence.hasSuffix("it ran db") == true)
+        #expect(found.first?.subject == "lab2" && found.first?.message.hasSuffix("it ran db") == true)
         #expect(watch.look().isEmpty)
         var left = watch.fixture.liveset.certificates[0]
         (left.index, left.host, left.clause) = (2, "lab3", .tombstone)
@@ -122,7 +122,7 @@ struct PoolAlertsTests {
         #expect(watch.look(after: 20).isEmpty)
         let found = watch.look(after: 11)
         #expect(found.map(\.kind) == [.vmDown])
-        #expect(found.first?.sentence.contains("needs 100 MiB") == true)
+        #expect(found.first?.message.contains("needs 100 MiB") == true)
         #expect(watch.look().isEmpty && watch.standing == [.vmDown])
         watch.fixture.reports[2]?.totalMiB = 1000
         watch.fixture.decide(&watch.decider)
@@ -139,7 +139,7 @@ struct PoolAlertsTests {
         #expect(watch.look().isEmpty)
         let found = watch.look(after: 6)
         #expect(found.map(\.kind) == [.vmTwice])
-        #expect(found.first?.sentence.hasPrefix("db runs on lab2 and on lab3, ") == true)
+        #expect(found.first?.message.hasPrefix("db runs on lab2 and on lab3, ") == true)
         #expect(watch.look(after: 60).isEmpty && watch.standing == [.vmTwice])
         watch.fixture.end("db")
         watch.fixture.decide(&watch.decider)
@@ -147,14 +147,14 @@ struct PoolAlertsTests {
         #expect(watch.look(after: 60).isEmpty && watch.standing == [])
     }
 
-    @Test("a host that stopped itself is reported once, also when only its next life can say so")
+    @Test("a host that stopped itself is reported once, also when only its next incarnation can say so")
     func fencedHost() {
         let watch = Watch()
         watch.status.hosts[1].phase = .fenced
-        (watch.status.hosts[1].lastFence, watch.status.hosts[1].lastWords) = (
+        (watch.status.hosts[1].lastFence, watch.status.hosts[1].fenceReason) = (
             .leaseExpired, "no lease for 4 s"
         )
-        #expect(watch.look().map(\.sentence) == ["lab2 was cut off from its storage and from other hosts"])
+        #expect(watch.look().map(\.message) == ["lab2 was cut off from its storage and from other hosts"])
         (watch.status.hosts[1].phase, watch.status.hosts[1].incarnation.number) = (.joining, 2)
         watch.status.hosts[1].selfFences = 1
         #expect(watch.look().isEmpty)
@@ -227,7 +227,7 @@ struct PoolAlertsTests {
         let watch = Watch()
         #expect(watch.look().isEmpty)
         watch.status.master = "lab3"
-        #expect(watch.look().map(\.sentence) == ["lab3 is the pool's master now, after lab1"])
+        #expect(watch.look().map(\.message) == ["lab3 is the pool's master now, after lab1"])
     }
 
     @Test("lost failure tolerance is reported if it persists, and again when it is restored")
@@ -291,7 +291,7 @@ struct PoolAlertsTests {
                 level: "error",
                 name: name,
                 messageID: "",
-                sentence: "",
+                message: "",
                 fields: [:]
             )
         }

@@ -66,7 +66,7 @@ struct PoolFixture {
     /// Lets an operator ask something through lab1, and the decider answer.
     @discardableResult
     mutating func ask(_ kind: any Request, with decider: inout RestartDecider) -> HostAnswer? {
-        let id = "r\(record.version.sequence)-\(record.ledger.count)"
+        let id = "r\(record.version.sequence)-\(record.history.count)"
         reports[0]?.requests = [HostRequest(id: id, by: "test", kind: kind)]
         decide(&decider)
         let answer = record.answers.first { $0.id == id }

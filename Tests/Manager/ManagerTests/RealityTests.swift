@@ -112,7 +112,7 @@ struct RealityTests {
         "what another host has seen outranks the last report of a silent manager, until that one goes on",
         arguments: [(UInt64(7), "seen"), (8, "own")]
     )
-    mutating func standIn(beat: UInt64, recorded: String) throws {
+    mutating func testVM(beat: UInt64, recorded: String) throws {
         run()
         try reportDrift("seen")
         var seen = pool.reports[1]?.hypervisor

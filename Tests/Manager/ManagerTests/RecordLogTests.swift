@@ -143,11 +143,11 @@ struct RecordLogTests {
 
     @Test("a host's own copy grows by its changes, and outlives a torn last line")
     func localCopy() throws {
-        let folder = FileManager.default.temporaryDirectory.appending(path: "holdfast-\(UUID())")
-        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(at: folder) }
+        let directory = FileManager.default.temporaryDirectory.appending(path: "holdfast-\(UUID())")
+        try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(at: directory) }
         func open() throws -> LocalCopyFile {
-            try LocalCopyFile(directory: folder.path, hostIdentity: "k") { Issue.record("\($0)") }
+            try LocalCopyFile(directory: directory.path, hostIdentity: "k") { Issue.record("\($0)") }
         }
         var (pool, records) = (SamplePool(vms: 30), [PoolRecord]())
         let file = try open()
@@ -157,7 +157,7 @@ struct RecordLogTests {
             file.save(LocalCopy(boot: "b", hosts: ["lab1"], own: 0, record: pool.record))
             file.flush()
         }
-        let path = folder.appending(path: "record.json")
+        let path = directory.appending(path: "record.json")
         let bytes = try Data(contentsOf: path)
         #expect(bytes.split(separator: 0x0A).map { $0.count < 3000 } == [false, true, true, true])
         #expect(try open().inherited?.record == records[3])

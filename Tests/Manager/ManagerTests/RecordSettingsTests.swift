@@ -44,8 +44,8 @@ struct RecordSettingsTests {
         )
     }
 
-    @Test("a trial is answered like the change, and changes nothing")
-    func trial() {
+    @Test("a test failover is answered like the change, and changes nothing")
+    func testFailover() {
         var (pool, decider) = (PoolFixture(), RestartDecider())
         for (failures, isAccepted) in [("1", true), ("9", false)] {
             var change = PoolSettingsChange(["ha-host-failures-to-tolerate": failures])
@@ -68,12 +68,12 @@ struct RecordSettingsTests {
 
     @Test("a manager that starts without the record has the last valid receivers")
     func restart() throws {
-        let folder = FileManager.default.temporaryDirectory.path + "/alerts-\(UUID())"
-        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(atPath: folder) }
+        let directory = FileManager.default.temporaryDirectory.path + "/alerts-\(UUID())"
+        try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(atPath: directory) }
         func start() -> AlertSettingsStore {
             AlertSettingsStore(
-                directory: folder,
+                directory: directory,
                 log: Logger(label: "") { _ in SwiftLogNoOpLogHandler() }
             )
         }

@@ -60,8 +60,8 @@ struct RecordStoreTests {
 
         first.write(1)
         guard case .written = first.events().first else { Issue.record("not written"); return }
-        var lives = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .zero)
-        let isAlone = lives.isAlone(now: BootClock().now())
+        var incarnations = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .zero)
+        let isAlone = incarnations.isAlone(now: BootClock().now())
         #expect(!isAlone)
     }
 }

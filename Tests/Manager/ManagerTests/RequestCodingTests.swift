@@ -21,7 +21,7 @@ struct RequestCodingTests {
             #"{"remove":{"name":"db"}}"#, #"{"move":{"name":"db"}}"#,
             #"{"set":{"settings":{"order":"1"},"target":"db"}}"#,
             #"{"poolSettings":{"isDryRun":false,"settings":{}}}"#, #"{"restore":{"vms":[]}}"#,
-            #"{"task":{"audit":{}}}"#, #"{"task":{"standIn":{"uuid":"u"}}}"#,
+            #"{"task":{"audit":{}}}"#, #"{"task":{"testVM":{"uuid":"u"}}}"#,
             #"{"task":{"protection":{"host":"lab1","isChosen":false,"uuids":["u"]}}}"#,
         ]
     )

@@ -49,7 +49,7 @@ struct RequestTests {
         pool.decide(&decider)
         #expect(pool.record.answers.count == 1)
         #expect(pool.record.answers.first?.isAccepted == true)
-        #expect(pool.record.ledger.entries.filter { $0.kind == .request }.count == 1)
+        #expect(pool.record.history.entries.filter { $0.kind == .request }.count == 1)
         pool.reports[1]?.requests = []
         pool.decide(&decider)
         #expect(pool.record.answers.isEmpty)

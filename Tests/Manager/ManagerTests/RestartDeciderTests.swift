@@ -34,7 +34,7 @@ struct RestartDeciderTests {
         pool.decide(&decider)
         #expect(pool.startOrder("db")?.isRunning == true)
         #expect(pool.status("db") == .running(host: "lab2"))
-        #expect(pool.record.ledger.entries.map(\.kind) == [.request, .ordered, .running])
+        #expect(pool.record.history.entries.map(\.kind) == [.request, .ordered, .running])
     }
 
     @Test("the operator's wish decides where it runs first")
@@ -58,7 +58,7 @@ struct RestartDeciderTests {
         #expect(pool.status("db")?.reason.code == "host-not-fenced")
     }
 
-    @Test("with the certificate it is restarted elsewhere, and the ledger holds the certificate")
+    @Test("with the certificate it is restarted elsewhere, and the history holds the certificate")
     func certified() {
         var (pool, decider) = running { $0.register("db", host: 1, with: &$1) }
         pool.remove(1)
@@ -69,7 +69,7 @@ struct RestartDeciderTests {
         #expect(startOrder?.cause == .hostLost)
         #expect(startOrder?.proofs.map(\.clause) == [.leaseExpiry])
         #expect(startOrder?.orderID.epoch == pool.liveset.epoch)
-        let ordered = pool.record.ledger.entries.last { $0.kind == .ordered }
+        let ordered = pool.record.history.entries.last { $0.kind == .ordered }
         #expect(ordered?.proofs.first?.boundMilliseconds == 21_000)
         #expect(
             ordered?.text.contains("lab2 stopped answering") == true
@@ -298,7 +298,7 @@ struct RestartDeciderTests {
         pool.decide(&decider)
         #expect(pool.place("a") == nil)
         #expect(pool.place("b") == nil)
-        #expect(pool.record.ledger.entries.filter { $0.kind == .leftOff }.count == 2)
+        #expect(pool.record.history.entries.filter { $0.kind == .leftOff }.count == 2)
     }
 
     @Test("a storage-lost host keeps its VMs and gets no new ones")
@@ -327,7 +327,7 @@ struct RestartDeciderTests {
         #expect(pool.place("db") == 1)
     }
 
-    @Test("a host that is back in a new life has lost its VMs, with or without a certificate in hand")
+    @Test("a host that is back in a new incarnation has lost its VMs, with or without a certificate in hand")
     func backEmpty() {
         var (pool, decider) = running { $0.register("db", host: 1, with: &$1) }
         pool.nextEpoch()
@@ -343,7 +343,7 @@ struct RestartDeciderTests {
         #expect(pool.startOrder("db")?.cause == .hostLost)
     }
 
-    @Test("the order of a former life ends when the new life runs the VM by another order")
+    @Test("the order of a former incarnation ends when the new incarnation runs the VM by another order")
     func backWithLostOrder() {
         var (pool, decider) = running { $0.register("db", host: 1, with: &$1) }
         pool.nextEpoch()

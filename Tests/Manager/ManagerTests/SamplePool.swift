@@ -86,7 +86,13 @@ struct SamplePool {
                     NewDefinition(text: definition(vm.needs ?? GuestNeeds()), basedOn: nil, needs: vm.needs)
                 )
             case 4:
-                record.ledger.add(.ended, vm: vm.name, host: 1, text: hex(12, 12, joint: " "), wallSeconds: 1)
+                record.history.add(
+                    .ended,
+                    vm: vm.name,
+                    host: 1,
+                    text: hex(12, 12, joint: " "),
+                    wallSeconds: 1
+                )
             case 5:
                 report.running = record.vms.prefix(below(30)).map {
                     RunningGuest(

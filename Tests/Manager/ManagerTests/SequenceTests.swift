@@ -59,6 +59,6 @@ struct SequenceTests {
         lab.ask(verification(of: 0))
         lab.wait(4)
         #expect(outcome?.message.contains("cannot be emptied") == true)
-        #expect(!lab.pool.record.ledger.entries.contains { $0.text.contains("end a host's maintenance") })
+        #expect(!lab.pool.record.history.entries.contains { $0.text.contains("end a host's maintenance") })
     }
 }

@@ -79,12 +79,12 @@ final class ServiceBench: ServiceDaemonPort, WorkPort, AlertPort, ServiceSharedP
     }
 
     /// A removed host has been silent for long.
-    func lives() -> IncarnationsReport {
-        var lives = IncarnationsReport()
-        (lives.own, lives.master, lives.isActive) = ("lab1", "lab1", true)
-        (lives.networkTimeoutMilliseconds, lives.storageTimeoutMilliseconds) = (5000, 3000)
-        lives.lastRoundNanoseconds = time.nanoseconds
-        lives.hosts = pool.liveset.hosts.enumerated().map { row, name in
+    func incarnations() -> IncarnationsReport {
+        var incarnations = IncarnationsReport()
+        (incarnations.own, incarnations.master, incarnations.isActive) = ("lab1", "lab1", true)
+        (incarnations.networkTimeoutMilliseconds, incarnations.storageTimeoutMilliseconds) = (5000, 3000)
+        incarnations.lastRoundNanoseconds = time.nanoseconds
+        incarnations.hosts = pool.liveset.hosts.enumerated().map { row, name in
             var host = IncarnationsReport.Host(name: name, row: row)
             let isMember = pool.liveset.members[row] != nil
             (host.isMember, host.isHeard, host.phase) = (isMember, isMember, .member)
@@ -92,7 +92,7 @@ final class ServiceBench: ServiceDaemonPort, WorkPort, AlertPort, ServiceSharedP
             host.isCertified = !pool.liveset.liveset.contains(row)
             return host
         }
-        return lives
+        return incarnations
     }
 
     func now() -> MonotonicInstant { time }

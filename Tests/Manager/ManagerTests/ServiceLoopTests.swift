@@ -104,19 +104,19 @@ struct ServiceLoopTests {
     @Test("another host's order reaches the daemon once, and never if it is old", arguments: [5, 3600])
     func order(ageSeconds: Int64) {
         let bench = ServiceBench()
-        var order = HostOrderRequest(host: "lab1", order: .clearHoldOut)
+        var order = HostOrderRequest(host: "lab1", order: .clearQuarantine)
         order.givenAt = bench.wallMilliseconds / 1000 - ageSeconds
         bench.pool.reports[1]?.tasks = [request("order", order)]
         bench.read()
         bench.pass(3)
-        #expect(bench.deeds == (ageSeconds == 5 ? [ClearHoldOutCommand.name] : []))
+        #expect(bench.deeds == (ageSeconds == 5 ? [ClearQuarantineCommand.name] : []))
         #expect(bench.published.answers.map(\.isAccepted) == [ageSeconds == 5])
     }
 
     @Test("the requests of a dead host stop counting when its manager is silent")
     func deadAsker() {
         let bench = ServiceBench()
-        bench.pool.reports[1]?.tasks = [request("old", StandInRequest(uuid: "u", host: "lab3"))]
+        bench.pool.reports[1]?.tasks = [request("old", TestVMRequest(uuid: "u", host: "lab3"))]
         for _ in 0..<12 {
             bench.read(dead: [1])
             bench.pass(2)

@@ -47,7 +47,7 @@ struct UnmanagedGuestTests {
             pool.seconds += 1000
         }
         #expect(pool.place("db") == nil)
-        let line = pool.record.ledger.entries.last { $0.kind == .leftOff }
+        let line = pool.record.history.entries.last { $0.kind == .leftOff }
         #expect(line?.text.contains("'holdfast vm start db'") == true)
         pool.run("db", on: 2, by: nil)
         pool.decide(&decider)

@@ -11,7 +11,7 @@ func problem(_ subject: String, _ level: AlertLevel = .error) -> Problem {
         subject: subject,
         level: level,
         title: "\(subject) is lost",
-        sentence: "\(subject) is certified dead"
+        message: "\(subject) is certified dead"
     )
 }
 

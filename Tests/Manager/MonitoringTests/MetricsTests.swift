@@ -34,7 +34,7 @@ private func largestPool() -> String {
         network.name = "network-\(number)"
         for row in 1..<64 { network.heartbeatAgesMilliseconds[name(row)] = 123 }
         status.networks.append(network)
-        figures.heartbeatDelays.append(LedgerTotals.noFailovers)
+        figures.heartbeatDelays.append(HistoryTotals.noFailovers)
     }
     pool.vms = (0..<2000).map { number in
         var vm = VMReport()
@@ -53,7 +53,7 @@ private func largestPool() -> String {
     text.addManager(manager)
     text.addFenceAgents(FenceListReport(levels: [FenceListReport.Level(host: name(1), level: 1, agents: [])]))
     text.addReceivers([ReceiverReport()])
-    text.addProblems(pool.vms.map { ("machine-down", $0.name) })
+    text.addProblems(pool.vms.map { ("vm-down", $0.name) })
     text.addConditions(pool.vms.map { Condition(.vmDown, .vm($0.name)) })
     text.addPool(pool, withEachVM: true)
     return text.complete

@@ -123,19 +123,19 @@ struct ReplayTests {
 
     @Test("files are distinguished by their first bytes")
     func magic() throws {
-        let folder = FileManager.default.temporaryDirectory.path() + "flight-\(UUID().uuidString)"
-        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(atPath: folder) }
-        let flight = folder + "/a.flight"
+        let directory = FileManager.default.temporaryDirectory.path() + "flight-\(UUID().uuidString)"
+        try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(atPath: directory) }
+        let flight = directory + "/a.flight"
         try Data(try FieldRecording.selfFence().bytes()).write(to: URL(filePath: flight))
-        try Data("hosts 3\n".utf8).write(to: URL(filePath: folder + "/b"))
+        try Data("hosts 3\n".utf8).write(to: URL(filePath: directory + "/b"))
         #expect(FlightReplay.isRecording(flight))
-        #expect(!FlightReplay.isRecording(folder + "/b"))
-        #expect(!FlightReplay.isRecording(folder + "/c"))
+        #expect(!FlightReplay.isRecording(directory + "/b"))
+        #expect(!FlightReplay.isRecording(directory + "/c"))
         let outcome = try FlightReplay.play(file: flight, options: ReplayOptions()) { _ in }
         #expect(outcome.isFaithful)
         #expect(throws: ReplayFailure.self) {
-            try FlightReplay.play(file: folder + "/c", options: ReplayOptions()) { _ in }
+            try FlightReplay.play(file: directory + "/c", options: ReplayOptions()) { _ in }
         }
     }
 

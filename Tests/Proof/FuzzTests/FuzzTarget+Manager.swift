@@ -49,7 +49,7 @@ extension FuzzTarget {
             EventsCommand.self, FenceCommand.self,
             WakeCommand.self, GuestsCommand.self,
             HostEvacuationCommand.self,
-            HostLossCommand.self, HostWhyCommand.self, LedgerCommand.self,
+            HostLossCommand.self, HostWhyCommand.self, HistoryCommand.self,
             LivesetCommand.self,
             MoveMasterCommand.self, PermitStartCommand.self, PoolPlanCommand.self,
             RearmCommand.self,

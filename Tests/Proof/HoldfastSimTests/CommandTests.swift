@@ -11,8 +11,8 @@ import Testing
     .enabled(if: Slow.runs, "\(Slow.reason)")
 )
 struct CommandTests {
-    /// A folder that goes away with the test.
-    private final class Folder {
+    /// A directory that goes away with the test.
+    private final class Directory {
         let path = FileManager.default.temporaryDirectory.path + "/holdfast-sim-\(UUID().uuidString)"
         init() throws {
             try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
@@ -44,13 +44,13 @@ struct CommandTests {
 
     @Test("run: 0 where all holds, 1 where something does not, 2 where a file makes no sense")
     func run() throws {
-        let folder = try Folder()
-        let calm = try folder.write(Self.calm, "calm.scenario")
+        let directory = try Directory()
+        let calm = try directory.write(Self.calm, "calm.scenario")
         #expect(try status(["run", calm]) == 0)
-        #expect(try status(["run", "--quiet", calm, folder.write(Self.broken, "broken.scenario")]) == 1)
-        #expect(try status(["run", folder.write("hosts x", "nonsense.scenario")]) == 2)
-        #expect(try status(["run", folder.path + "/none.scenario"]) == 2)
-        #expect(try status(["run", folder.path]) == 2)
+        #expect(try status(["run", "--quiet", calm, directory.write(Self.broken, "broken.scenario")]) == 1)
+        #expect(try status(["run", directory.write("hosts x", "nonsense.scenario")]) == 2)
+        #expect(try status(["run", directory.path + "/none.scenario"]) == 2)
+        #expect(try status(["run", directory.path]) == 2)
         #expect(try status(["run", "--json", "--trace", calm]) == 0)
         #expect(try status(["run", "--json", "--quiet", calm]) == 2)
         #expect(try status(["run"]) == 2)
@@ -58,27 +58,27 @@ struct CommandTests {
 
     @Test("run --update-golden writes the golden trace, and run compares it")
     func golden() throws {
-        let folder = try Folder()
-        let calm = try folder.write(Self.calm, "calm.scenario")
+        let directory = try Directory()
+        let calm = try directory.write(Self.calm, "calm.scenario")
         #expect(try status(["run", "--update-golden", calm]) == 0)
         let golden = try #require(try ScenarioFile(path: calm).golden)
         #expect(golden.contains("acts as master of view 2"))
         #expect(try status(["run", calm]) == 0)
-        _ = try folder.write(golden + "  99.9s lab1 is fenced: not-fed\n", "calm.golden")
+        _ = try directory.write(golden + "  99.9s lab1 is fenced: not-fed\n", "calm.golden")
         #expect(try status(["run", calm]) == 1)
     }
 
     @Test("a found scenario replays to the same trace, and its shrunk one still fails")
     func replayAndShrink() throws {
-        let folder = try Folder()
-        var scenario = try ScenarioFile(path: folder.write(Self.broken, "a.scenario")).scenario
+        let directory = try Directory()
+        var scenario = try ScenarioFile(path: directory.write(Self.broken, "a.scenario")).scenario
         scenario.found = scenario.play().finding
-        let path = try folder.write(scenario.text, "found.scenario")
+        let path = try directory.write(scenario.text, "found.scenario")
         #expect(try status(["replay", "--tail", "0", path]) == 1)
         #expect(try status(["shrink", "--runs", "40", path]) == 1)
-        #expect(try status(["replay", "--tail", "0", folder.path + "/found.small.scenario"]) == 1)
-        #expect(try status(["replay", folder.write(Self.calm, "calm.scenario")]) == 0)
-        #expect(try status(["shrink", folder.path + "/calm.scenario"]) == 2)
+        #expect(try status(["replay", "--tail", "0", directory.path + "/found.small.scenario"]) == 1)
+        #expect(try status(["replay", directory.write(Self.calm, "calm.scenario")]) == 0)
+        #expect(try status(["shrink", directory.path + "/calm.scenario"]) == 2)
         #expect(try status(["shrink", "--seeds", "0", path]) == 2)
         // These are for recordings.
         #expect(try status(["replay", "--json", path]) == 2)
@@ -87,15 +87,15 @@ struct CommandTests {
 
     @Test("matrix: 1 where a bar does not hold, 2 where there is no case")
     func matrix() throws {
-        let folder = try Folder()
-        #expect(try status(["matrix", "--folder", folder.path]) == 2)
-        #expect(try status(["matrix", "--folder", folder.path + "/none"]) == 2)
-        _ = try folder.write(Self.calm, "calm.scenario")
+        let directory = try Directory()
+        #expect(try status(["matrix", "--directory", directory.path]) == 2)
+        #expect(try status(["matrix", "--directory", directory.path + "/none"]) == 2)
+        _ = try directory.write(Self.calm, "calm.scenario")
         for form in [[], ["--json"], ["--markdown"]] {
-            #expect(try status(["matrix", "--folder", folder.path] + form) == 0)
+            #expect(try status(["matrix", "--directory", directory.path] + form) == 0)
         }
-        _ = try folder.write(Self.broken, "broken.scenario")
-        #expect(try status(["matrix", "--folder", folder.path]) == 1)
+        _ = try directory.write(Self.broken, "broken.scenario")
+        #expect(try status(["matrix", "--directory", directory.path]) == 1)
         #expect(try status(["matrix", "--json", "--markdown"]) == 2)
     }
 

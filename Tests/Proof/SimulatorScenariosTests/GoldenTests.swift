@@ -9,11 +9,11 @@ import Testing
 )
 struct GoldenTests {
     @Test("every scenario", arguments: ["matrix", "hosts", "operators", "lives", "uptime"])
-    func goldens(folder: String) throws {
-        for path in try ScenarioFolder.paths(in: folder) {
-            let playback = try ScenarioFolder.scenario(path).play()
+    func goldens(directory: String) throws {
+        for path in try ScenarioDirectory.paths(in: directory) {
+            let playback = try ScenarioDirectory.scenario(path).play()
             #expect(playback.failure == nil, "\(path): \(playback.failure ?? "")")
-            let golden = try ScenarioFolder.text(of: path + ".golden")
+            let golden = try ScenarioDirectory.text(of: path + ".golden")
             let objection = GoldenComparison(golden, playback.goldenTrace).objection
             #expect(objection == nil, "\(path): \(objection ?? "")")
         }
@@ -23,9 +23,9 @@ struct GoldenTests {
         "no golden trace is left without its scenario",
         arguments: ["matrix", "hosts", "operators", "lives", "uptime"]
     )
-    func strays(folder: String) throws {
+    func strays(directory: String) throws {
         let names = try FileManager.default.contentsOfDirectory(
-            atPath: "\(ScenarioFolder.root)/Tests/Scenarios/\(folder)"
+            atPath: "\(ScenarioDirectory.root)/Tests/Scenarios/\(directory)"
         )
         for name in names where name.hasSuffix(".golden") {
             #expect(names.contains(name.dropLast(".golden".count) + ".scenario"), "\(name)")

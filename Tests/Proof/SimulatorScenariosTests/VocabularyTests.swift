@@ -19,7 +19,7 @@ struct VocabularyTests {
 
     /// The names after `prefix` at the beginning of a line of a source file.
     private static func names(after prefix: String, in path: String) throws -> Set<String> {
-        let lines = try ScenarioFolder.text(of: path).split(separator: "\n")
+        let lines = try ScenarioDirectory.text(of: path).split(separator: "\n")
         return Set(
             lines.compactMap { line in
                 let words = line.drop { $0 == " " }
@@ -34,8 +34,10 @@ struct VocabularyTests {
         let files = [
             "Play/Act+World", "Story/HostFault", "Story/LinkFault", "Story/NetworkFault", "Story/Setting",
         ]
-        return try files.map { try ScenarioFolder.text(of: "Sources/Proof/SimulatorScenarios/\($0).swift") }
-            .joined()
+        return try files.map {
+            try ScenarioDirectory.text(of: "Sources/Proof/SimulatorScenarios/\($0).swift")
+        }
+        .joined()
     }
 
     @Test("each public fault of the world is within reach of a sentence")
@@ -69,7 +71,7 @@ struct VocabularyTests {
 
     @Test("each moment at which a fault may strike has a word")
     func moments() throws {
-        let text = try ScenarioFolder.text(of: "Sources/Proof/Simulator/Interruption.swift")
+        let text = try ScenarioDirectory.text(of: "Sources/Proof/Simulator/Interruption.swift")
         let enumeration = text.split(separator: "package enum Act").first.map(String.init) ?? ""
         let moments = enumeration.split(separator: "\n").compactMap { line -> String? in
             let words = line.drop { $0 == " " }
@@ -86,7 +88,7 @@ struct VocabularyTests {
 
     @Test("each request of an operator has a sentence")
     func requests() throws {
-        let text = try ScenarioFolder.text(of: "Sources/Engine/LivesetEngine/EngineSettings.swift")
+        let text = try ScenarioDirectory.text(of: "Sources/Engine/LivesetEngine/EngineSettings.swift")
         let after = text.firstRange(of: "public enum OperatorRequest").map { text[$0.upperBound...] } ?? ""
         let body = after.prefix { $0 != "}" }
         let requests = body.split(separator: "\n").compactMap { line -> String? in
@@ -95,7 +97,7 @@ struct VocabularyTests {
         }
         try #require(requests.count >= 12)
         let path = "Sources/Proof/SimulatorScenarios/Story/ActSentences.swift"
-        let sentences = try ScenarioFolder.text(of: path)
+        let messages = try ScenarioDirectory.text(of: path)
         // Only fence agents, loops and XAPI's scripts send these, and `holdfast-sim` runs them.
         let sentByPrograms = [
             "confirmRemovedOff", "configure", "configured", "linksLost", "spare", "viewShown", "restart",
@@ -104,7 +106,7 @@ struct VocabularyTests {
         ]
         for request in requests where !sentByPrograms.contains(request) {
             let isSaid = Words.request.pairs.contains { "\($0.value)" == request }
-            #expect(isSaid || sentences.contains("OperatorRequest.\(request))"), "\(request) has no sentence")
+            #expect(isSaid || messages.contains("OperatorRequest.\(request))"), "\(request) has no sentence")
         }
     }
 }

@@ -103,7 +103,7 @@ struct DiskFaultTests {
         CalmPool.keeps(world)
     }
 
-    @Test("a write of a former life lands after the host has rebooted")
+    @Test("a write of a former incarnation lands after the host has rebooted")
     func landsAfterReboot() throws {
         let world = try CalmPool.make {
             $0.storage.lateWriteLandsOneIn = 1

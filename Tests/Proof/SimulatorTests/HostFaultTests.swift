@@ -112,7 +112,7 @@ struct HostFaultTests {
         CalmPool.keeps(world)
         // Alone, without its file, in another boot: nothing distinguishes it from a clone, until the operator
         // does.
-        #expect(world.obstacle(of: 0) == .earlierLife, Comment(rawValue: world.report))
+        #expect(world.obstacle(of: 0) == .earlierIncarnation, Comment(rawValue: world.report))
         world.request(.confirmDead(HostIndex(0)), of: 0)
         #expect(world.runUntilWhole(atMost: world.convergenceBound), Comment(rawValue: world.report))
     }
@@ -133,7 +133,7 @@ struct HostFaultTests {
         world.crashDaemon(1)
         world.run(for: world.timing.certainlyDead * 2)
         CalmPool.keeps(world)
-        #expect(world.obstacle(of: 1) == .quarantine || world.number(of: 1) > IncarnationNumber(1))
+        #expect(world.obstacle(of: 1) == .lateWriteWait || world.number(of: 1) > IncarnationNumber(1))
         #expect(world.runUntilWhole(atMost: world.convergenceBound), Comment(rawValue: world.report))
     }
 

@@ -43,7 +43,7 @@ struct NetworkFaultTests {
         #expect(world.isWhole, Comment(rawValue: world.report))
     }
 
-    @Test("datagrams of a former life, sent once more, are no news of the present one")
+    @Test("datagrams of a former incarnation, sent once more, are no news of the present one")
     func replayed() throws {
         let world = try CalmPool.make()
         world.reboot(1)

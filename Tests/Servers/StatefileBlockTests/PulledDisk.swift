@@ -38,10 +38,10 @@ final class PulledDisk: Sendable {
     static var isPossible: Bool { Processes.isRoot && FileTree.exists("/dev/fuse") }
 
     private let state: Mutex<State>
-    private let folder: String
+    private let directory: String
 
     /// The statefile.
-    var path: String { folder + "/statefile" }
+    var path: String { directory + "/statefile" }
     /// What the medium holds, read behind everybody's back.
     var content: [UInt8] { state.withLock { $0.content } }
     /// Whether the path is pulled at the moment.
@@ -49,8 +49,8 @@ final class PulledDisk: Sendable {
 
     init(byteCount: Int) throws {
         state = Mutex(State(content: [UInt8](repeating: 0, count: byteCount)))
-        folder = "/tmp/holdfast-pulled-\(KernelRandom.bits64())"
-        try FileTree.makeFolder(folder)
+        directory = "/tmp/holdfast-pulled-\(KernelRandom.bits64())"
+        try FileTree.makeDirectory(directory)
         let thread = try PlatformThread.start(name: "hf-test-disk") { [self] in serve() }
         state.withLock { $0.thread = thread }
         let deadline = BootClock().now() + .seconds(30)
@@ -79,12 +79,16 @@ final class PulledDisk: Sendable {
             return state.thread.take()
         }
         thread?.join()
-        _ = FileTree.removeFolder(folder)
+        _ = FileTree.removeDirectory(directory)
     }
 
     private func serve() {
         do throws(LabError) {
-            let volume = try FuseVolume(at: folder, name: "holdfast-pulled", files: PulledFiles(disk: self))
+            let volume = try FuseVolume(
+                at: directory,
+                name: "holdfast-pulled",
+                files: PulledFiles(disk: self)
+            )
             state.withLock { $0.isMounted = true }
             while !state.withLock({ $0.isEnding }) {
                 volume.serve()
@@ -161,14 +165,14 @@ private final class PulledFiles: FuseFiles {
 
     func node(_ number: UInt64) -> FuseNode? {
         switch number {
-        case 1: FuseNode(number: 1, name: "", isFolder: true, permissions: 0o700)
+        case 1: FuseNode(number: 1, name: "", isDirectory: true, permissions: 0o700)
         case 2: FuseNode(number: 2, name: "statefile", size: Int64(disk.size()))
         default: nil
         }
     }
 
-    func children(of folder: UInt64) -> [FuseNode] { folder == 1 ? [node(2)].compactMap { $0 } : [] }
-    func create(_ name: String, in folder: UInt64) -> FuseNode? { nil }
+    func children(of directory: UInt64) -> [FuseNode] { directory == 1 ? [node(2)].compactMap { $0 } : [] }
+    func create(_ name: String, in directory: UInt64) -> FuseNode? { nil }
     func open(_ node: UInt64) -> Int32 { 0 }
     func close(_ node: UInt64) {}
     func resize(_ node: UInt64, to size: Int64) -> Int32 { PulledFiles.inputOutputError }

@@ -120,8 +120,8 @@ struct LateWriteTests {
         #expect(try first(server) == 3)
     }
 
-    @Test("a portal that was not reached keeps a new run's quarantine, until it is reached")
-    func quarantine() throws {
+    @Test("a portal that was not reached keeps a new run's late-write wait, until it is reached")
+    func lateWriteWait() throws {
         let server = try TargetServer.withUnit()
         let cable = try Cable(to: server.hosts[0])
         defer { cable.end() }

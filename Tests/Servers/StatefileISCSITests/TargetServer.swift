@@ -33,7 +33,7 @@ final class TargetServer {
     let target = "iqn.2026-01.invalid.holdfast:test"
     private let id: Int
     private let name: String
-    private let folder: String
+    private let directory: String
     private var process: ChildProcess?
 
     /// The addresses of the server's two portals.
@@ -49,8 +49,10 @@ final class TargetServer {
     init() throws {
         id = TargetServer.freeNumber()
         name = "hft\(getpid())x\(id)"
-        folder = "/tmp/holdfast-target-\(name)"
-        guard unsafe mkdir(folder, 0o700) == 0 else { throw Failure(description: "no folder \(folder)") }
+        directory = "/tmp/holdfast-target-\(name)"
+        guard unsafe mkdir(directory, 0o700) == 0 else {
+            throw Failure(description: "no directory \(directory)")
+        }
         try run("/usr/sbin/ip", ["netns", "add", name])
         for link in 0..<2 {
             let (here, there) = (linkName(link), "eth\(link)")
@@ -71,7 +73,7 @@ final class TargetServer {
         kill()
         _ = try? run("/usr/sbin/ip", ["netns", "del", name])
         for link in 0..<2 { _ = try? run("/usr/sbin/ip", ["link", "del", linkName(link)]) }
-        _ = try? run("/bin/rm", ["-rf", folder])
+        _ = try? run("/bin/rm", ["-rf", directory])
     }
 
     private static func linkName(_ id: Int, _ link: Int) -> String { "hft\(id)l\(link)" }
@@ -110,7 +112,7 @@ final class TargetServer {
 
     /// A logical unit over a new file of zeros.
     func addUnit(lun: Int, byteCount: Int, serial: String) throws {
-        let unit = Unit(lun: lun, file: "\(folder)/lun\(lun)", serial: serial)
+        let unit = Unit(lun: lun, file: "\(directory)/lun\(lun)", serial: serial)
         try run("/usr/bin/truncate", ["-s", "\(byteCount)", unit.file])
         units.append(unit)
         try attach(unit)
@@ -186,7 +188,7 @@ final class TargetServer {
 
     /// The bytes of the unit's file.
     func content(lun: Int, at offset: Int, count: Int) throws -> [UInt8] {
-        let number = unsafe open("\(folder)/lun\(lun)", O_RDONLY)
+        let number = unsafe open("\(directory)/lun\(lun)", O_RDONLY)
         guard number >= 0 else { throw Failure(description: "the unit's file is gone") }
         defer { close(number) }
         var bytes = [UInt8](repeating: 0, count: count)

@@ -6,11 +6,11 @@ import Synchronization
 
 /// A real NFS server in a network namespace of its own, a client namespace, and one cable between them.
 ///
-/// nfs-ganesha 4 with its VFS backend serves a folder below /tmp over NFSv3 (it registers with an rpcbind of
-/// the same namespace). Nothing touches the machine's own network; servers are ended by pid, also when the
+/// nfs-ganesha 4 with its VFS backend serves a directory below /tmp over NFSv3 (it registers with an rpcbind
+/// of the same namespace). Nothing touches the machine's own network; servers are ended by pid, also when the
 /// test process dies.
 final class GaneshaBench: Sendable {
-    /// How the folder is exported.
+    /// How the directory is exported.
     struct Export: Sendable {
         var access = "RW"
         var squash = "None"
@@ -47,7 +47,7 @@ final class GaneshaBench: Sendable {
         return obstacle == nil
     }
 
-    let folder: String
+    let directory: String
     let client: NamespaceThread
     private let server: NamespaceThread
     private let serverSpace: String
@@ -55,15 +55,15 @@ final class GaneshaBench: Sendable {
     private let pids = Mutex<(rpcbind: Int32?, ganesha: Int32?)>((nil, nil))
 
     /// What the server exports.
-    var exported: String { folder + "/export" }
+    var exported: String { directory + "/export" }
     /// Where the client finds it, the portmapper asked for the ports.
     var address: NFSAddress { NFSAddress(server: GaneshaBench.serverAddress, path: exported) }
 
     init(_ export: Export = Export()) throws {
         let id = String(KernelRandom.bits64() % 0xffff_ffff, radix: 16)
-        folder = "/tmp/holdfast-nfs-\(id)"
+        directory = "/tmp/holdfast-nfs-\(id)"
         (serverSpace, clientSpace) = ("hfs\(id)", "hfc\(id)")
-        try FileTree.makeFolder(folder + "/export")
+        try FileTree.makeDirectory(directory + "/export")
         for space in [serverSpace, clientSpace] {
             try Processes.run(GaneshaBench.ip, ["netns", "add", space])
             try Processes.run(GaneshaBench.ip, ["-n", space, "link", "set", "lo", "up"])
@@ -98,14 +98,14 @@ final class GaneshaBench: Sendable {
         for space in [serverSpace, clientSpace] {
             _ = try? Processes.run(GaneshaBench.ip, ["netns", "del", space])
         }
-        FileTree.removeAll(folder)
+        FileTree.removeAll(directory)
     }
 
     private func startPortmapper() throws {
         // A /run of its own, so that its socket does not clash with the machine's; and a PID namespace whose
         // first process, unlike rpcbind, keeps its user and so the wish to end with this process.
         let command = "mount -t tmpfs none /run && \(GaneshaBench.rpcbind) -f & wait"
-        let output = folder + "/rpcbind.log"
+        let output = directory + "/rpcbind.log"
         let pid = try server.run {
             let log = try LabDescriptor(path: output, flags: 0o1101)
             return try Processes.start(
@@ -122,10 +122,10 @@ final class GaneshaBench: Sendable {
 
     /// Starts the server and waits until it answers.
     func start(_ export: Export = Export()) throws {
-        let configuration = folder + "/ganesha.conf"
+        let configuration = directory + "/ganesha.conf"
         try FileTree.write(text(export), to: configuration)
-        let log = folder + "/ganesha.log"
-        let pidFile = folder + "/ganesha.pid"
+        let log = directory + "/ganesha.log"
+        let pidFile = directory + "/ganesha.pid"
         let deadline = BootClock().now() + .seconds(120)
         while BootClock().now() < deadline {
             let pid = try server.run {
@@ -198,7 +198,7 @@ final class GaneshaBench: Sendable {
 
     /// Whether the server says that it is in its grace period.
     var isInGrace: Bool {
-        let lines = FileTree.text(folder + "/ganesha.log")?.split(separator: "\n") ?? []
+        let lines = FileTree.text(directory + "/ganesha.log")?.split(separator: "\n") ?? []
         return lines.last { $0.contains("IN GRACE") }.map { !$0.contains("NOT IN GRACE") } ?? false
     }
 

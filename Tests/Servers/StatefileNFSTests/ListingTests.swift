@@ -7,7 +7,7 @@ import Testing
 
 @testable import Statefile
 
-/// Folders that change while they are listed, on a real server.
+/// Directories that change while they are listed, on a real server.
 @Suite(
     .serialized,
     .enabled(if: GaneshaBench.isPossible, "needs root, namespaces and nfs-ganesha"),
@@ -41,11 +41,11 @@ struct ListingTests {
         }
     }
 
-    /// nfs-ganesha goes round in circles over a folder in memory that others change.
-    @Test func aFolderThatOthersChangeIsListedToItsEnd() throws {
+    /// nfs-ganesha goes round in circles over a directory in memory that others change.
+    @Test func aDirectoryThatOthersChangeIsListedToItsEnd() throws {
         let bench = try GaneshaBench()
         bench.kill()
-        // Version 6.5 exports no tmpfs, so it serves the ordinary folder.
+        // Version 6.5 exports no tmpfs, so it serves the ordinary directory.
         if try Processes.run("/usr/bin/ganesha.nfsd", ["-v"]).contains("= V4") {
             _ = try Processes.run("/usr/bin/mount", ["-t", "tmpfs", "holdfast-test", bench.exported])
         }

@@ -39,7 +39,7 @@ struct NFSStatefileTests {
         let bench = try GaneshaBench()
         #expect(throws: StatefileError.self) { try bench.format(byteCount: 4096) }
         #expect(bench.names(in: "") == [])
-        let disk = try SmallDisk(at: bench.exported, image: bench.folder + "/disk.img", byteCount: 1 << 20)
+        let disk = try SmallDisk(at: bench.exported, image: bench.directory + "/disk.img", byteCount: 1 << 20)
         defer { disk.remove() }
         bench.kill()
         try bench.start()
@@ -67,14 +67,14 @@ struct NFSStatefileTests {
     @Test func threeHostsSeeEachOthersSlotsAndBallots() throws {
         let bench = try GaneshaBench()
         let header = try bench.format()
-        let (address, folder) = (bench.address, bench.folder)
+        let (address, directory) = (bench.address, bench.directory)
         try bench.client.run {
-            let hosts = try (0..<3).map { try PoolHost($0, of: header, at: address, folder: folder) }
+            let hosts = try (0..<3).map { try PoolHost($0, of: header, at: address, directory: directory) }
             for host in hosts {
                 let result = host.round(host.ballot(2, mbal: 64))
                 #expect(result.slotWrite == .succeeded)
                 #expect(result.ballotWrite == .succeeded)
-                #expect(result.formerLivesSettled)
+                #expect(result.formerIncarnationsSettled)
                 #expect(host.report.current.error == nil)
             }
             for host in hosts {
@@ -93,17 +93,17 @@ struct NFSStatefileTests {
     @Test func aRestartedDaemonGoesOnInAFileOfItsOwn() throws {
         let bench = try GaneshaBench()
         let header = try bench.format()
-        let (address, folder) = (bench.address, bench.folder)
+        let (address, directory) = (bench.address, bench.directory)
         try bench.client.run {
-            var host: PoolHost? = try PoolHost(1, of: header, at: address, folder: folder)
+            var host: PoolHost? = try PoolHost(1, of: header, at: address, directory: directory)
             host?.begin()
             host?.round(host?.ballot(2, mbal: 65))
             host?.round(host?.ballot(3, mbal: 129))
             host = nil
-            let again = try PoolHost(1, of: header, at: address, folder: folder)
+            let again = try PoolHost(1, of: header, at: address, directory: directory)
             again.begin()
             let result = again.round()
-            #expect(result.formerLivesSettled)
+            #expect(result.formerIncarnationsSettled)
             #expect(result.ballots[1].newest.sequence == 3)
             #expect(result.ballots[1].newest.mbal.rawValue == 129)
             #expect(result.ballots[1].newestSubBlock == 3)
@@ -111,10 +111,10 @@ struct NFSStatefileTests {
             #expect(again.round().ballots[1].newest.sequence == 4)
         }
         #expect(bench.names(in: "ballots") == ["0.0", "1.2", "2.0"])
-        // The host's own record of its run is lost, so the run is read from the folder.
-        _ = FileTree.remove(folder + "/state-1/nfs-run-ballots")
+        // The host's own record of its run is lost, so the run is read from the directory.
+        _ = FileTree.remove(directory + "/state-1/nfs-run-ballots")
         try bench.client.run {
-            let host = try PoolHost(1, of: header, at: address, folder: folder)
+            let host = try PoolHost(1, of: header, at: address, directory: directory)
             #expect(host.round().ballots[1].newest.sequence == 4)
         }
         #expect(bench.names(in: "ballots") == ["0.0", "1.3", "2.0"])
@@ -123,7 +123,7 @@ struct NFSStatefileTests {
     @Test func noRunBeginsOnAStatefileWhoseFormatWasInterrupted() throws {
         let bench = try GaneshaBench()
         let header = try bench.format()
-        let (address, folder) = (bench.address, bench.folder)
+        let (address, directory) = (bench.address, bench.directory)
         // The first write of a format is the header that says so.
         var unfinished = AlignedBuffer(minimumByteCount: StatefileFormat.bufferBytes(for: header.geometry))
         var authenticator = SumAuthenticator(key: 1)
@@ -138,7 +138,7 @@ struct NFSStatefileTests {
         bench.kill()
         try bench.start()
         try bench.client.run {
-            let host = try PoolHost(0, of: header, at: address, folder: folder)
+            let host = try PoolHost(0, of: header, at: address, directory: directory)
             #expect(host.round().slotWrite == .failed)
             #expect(host.report.current.error == .header(.unfinishedFormat, path: "\(address)"))
         }
@@ -148,14 +148,14 @@ struct NFSStatefileTests {
     @Test func aSecondDaemonOfTheSameHostDoesNotTouchTheFirstOnesFile() throws {
         let bench = try GaneshaBench()
         let header = try bench.format()
-        let (address, folder) = (bench.address, bench.folder)
+        let (address, directory) = (bench.address, bench.directory)
         try bench.client.run {
-            let first = try PoolHost(0, of: header, at: address, folder: folder)
+            let first = try PoolHost(0, of: header, at: address, directory: directory)
             #expect(first.round(first.ballot(2)).ballotWrite == .succeeded)
-            let second = try PoolHost(0, of: header, at: address, folder: folder)
+            let second = try PoolHost(0, of: header, at: address, directory: directory)
             let result = second.round(second.ballot(3))
             #expect(result.ballotWrite == .failed)
-            #expect(!result.formerLivesSettled)
+            #expect(!result.formerIncarnationsSettled)
             #expect(first.round(first.ballot(3)).ballotWrite == .succeeded)
         }
         #expect(bench.names(in: "ballots") == ["0.1", "1.0", "2.0"])
@@ -164,9 +164,9 @@ struct NFSStatefileTests {
     @Test func roundsGoOnAfterAKillAndARestartOfTheServer() throws {
         let bench = try GaneshaBench()
         let header = try bench.format()
-        let (address, folder) = (bench.address, bench.folder)
+        let (address, directory) = (bench.address, bench.directory)
         try bench.client.run {
-            let host = try PoolHost(0, of: header, at: address, folder: folder)
+            let host = try PoolHost(0, of: header, at: address, directory: directory)
             #expect(host.round(host.ballot(2)).ballotWrite == .succeeded)
             bench.kill()
             for _ in 0..<5 {
@@ -190,13 +190,13 @@ struct NFSStatefileTests {
     @Test func aStoppedServerEndsRoundsAtTheirDeadlineAndALateBallotLandsInAnOldFile() throws {
         let bench = try GaneshaBench()
         let header = try bench.format()
-        let (address, folder) = (bench.address, bench.folder)
+        let (address, directory) = (bench.address, bench.directory)
         try bench.client.run {
             let host = try PoolHost(
                 0,
                 of: header,
                 at: address,
-                folder: folder,
+                directory: directory,
                 ioDeadline: .milliseconds(1_000)
             )
             host.begin()
@@ -214,7 +214,7 @@ struct NFSStatefileTests {
             for _ in 0..<20 where !last.ballotsRead || last.unsettledSubBlocks != 0 { last = host.round() }
             // Whichever came first, the late write or the new file: nothing of it can land any more.
             #expect(last.unsettledSubBlocks == 0)
-            #expect(last.formerLivesSettled)
+            #expect(last.formerIncarnationsSettled)
             let newest = last.ballots[0].newest.sequence
             #expect(newest == 2 || newest == 3)
             #expect(host.round(host.ballot(4, mbal: 128)).ballotWrite == .succeeded)
@@ -225,9 +225,9 @@ struct NFSStatefileTests {
         #expect(bench.names(in: "ballots").first != "0.1")
     }
 
-    @Test func onAFullDiskSlotsGoOnAndTheQuarantineSaysWhyItLasts() throws {
+    @Test func onAFullDiskSlotsGoOnAndTheLateWriteWaitSaysWhyItLasts() throws {
         let bench = try GaneshaBench()
-        let disk = try SmallDisk(at: bench.exported, image: bench.folder + "/disk.img", byteCount: 2 << 20)
+        let disk = try SmallDisk(at: bench.exported, image: bench.directory + "/disk.img", byteCount: 2 << 20)
         defer { disk.remove() }
         bench.kill()
         try bench.start()
@@ -235,15 +235,15 @@ struct NFSStatefileTests {
         #expect(try bench.errorOfWriting() == nil)
         try disk.fill()
         #expect(try bench.errorOfWriting()?.contains("the server's disk is full") == true)
-        let (address, folder) = (bench.address, bench.folder)
+        let (address, directory) = (bench.address, bench.directory)
         try bench.client.run {
-            let host = try PoolHost(0, of: header, at: address, folder: folder)
+            let host = try PoolHost(0, of: header, at: address, directory: directory)
             let result = host.round(host.ballot(2))
             #expect(result.slotWrite == .succeeded)
             #expect(result.slotsRead && result.ballotsRead)
             #expect(result.ballotWrite == .failed)
-            #expect(!result.formerLivesSettled)
-            let words = host.report.current.quarantine?.description ?? ""
+            #expect(!result.formerIncarnationsSettled)
+            let words = host.report.current.lateWriteWait?.description ?? ""
             #expect(words.contains("the server's disk is full"), "\(words)")
         }
     }
@@ -254,13 +254,13 @@ struct NFSStatefileTests {
         bench.kill()
         try bench.start(GaneshaBench.Export(access: "RO"))
         #expect(try bench.errorOfWriting()?.contains("export it 'rw'") == true)
-        let (address, folder) = (bench.address, bench.folder)
+        let (address, directory) = (bench.address, bench.directory)
         try bench.client.run {
-            let host = try PoolHost(0, of: header, at: address, folder: folder)
+            let host = try PoolHost(0, of: header, at: address, directory: directory)
             let result = host.round()
             #expect(result.slotWrite == .failed)
             #expect(result.slotsRead && result.ballotsRead)
-            #expect(!result.formerLivesSettled)
+            #expect(!result.formerIncarnationsSettled)
             #expect(host.report.current.error?.description.contains("export it 'rw'") == true)
         }
         #expect(bench.names(in: "ballots") == ["0.0", "1.0", "2.0"])
@@ -269,9 +269,9 @@ struct NFSStatefileTests {
     @Test func aStatefileThatIsFormattedAnewIsNotUsedByThoseWhoRan() throws {
         let bench = try GaneshaBench()
         let header = try bench.format()
-        let (address, folder) = (bench.address, bench.folder)
+        let (address, directory) = (bench.address, bench.directory)
         let host = try bench.client.run {
-            let host = try PoolHost(0, of: header, at: address, folder: folder)
+            let host = try PoolHost(0, of: header, at: address, directory: directory)
             #expect(host.round(host.ballot(2)).ballotWrite == .succeeded)
             return SendableBox(host)
         }

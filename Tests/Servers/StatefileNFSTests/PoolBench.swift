@@ -23,13 +23,13 @@ final class PoolHost {
         _ row: Int,
         of header: StatefileHeader,
         at address: NFSAddress,
-        folder: String,
+        directory: String,
         ioDeadline: TimeSpan = .seconds(10)
     ) throws {
         self.row = row
         result = RoundResult(hostCount: header.hostNames.count)
-        let state = "\(folder)/state-\(row)"
-        try FileTree.makeFolder(state)
+        let state = "\(directory)/state-\(row)"
+        try FileTree.makeDirectory(state)
         let device = NFSDevice(
             address,
             StatefileUse(.readWrite, .rounds, timeout: ioDeadline),
@@ -75,7 +75,7 @@ final class PoolHost {
     /// Rounds until the file of this run is there: a busy machine needs more than one.
     func begin() {
         let deadline = BootClock().now() + .seconds(60)
-        repeat { round() } while !result.formerLivesSettled && BootClock().now() < deadline
+        repeat { round() } while !result.formerIncarnationsSettled && BootClock().now() < deadline
     }
 
     /// A ballot record with this sequence, to go to its sub-block.
@@ -138,6 +138,6 @@ extension GaneshaBench {
         }
     }
 
-    /// The names in one of the exported folders, as they are on the server's disk.
-    func names(in folder: String) -> [String] { FileTree.names(in: exported + "/" + folder).sorted() }
+    /// The names in one of the exported directories, as they are on the server's disk.
+    func names(in directory: String) -> [String] { FileTree.names(in: exported + "/" + directory).sorted() }
 }

@@ -25,16 +25,16 @@ struct PoolRecordTests {
         init(
             _ header: StatefileHeader,
             at address: NFSAddress,
-            writerFolder: String? = nil
+            writerDirectory: String? = nil
         ) throws {
             self.header = header
             buffer = AlignedBuffer(minimumByteCount: header.geometry.poolCopyBytes)
-            if let writerFolder { try FileTree.makeFolder(writerFolder) }
+            if let writerDirectory { try FileTree.makeDirectory(writerDirectory) }
             device = NFSDevice(
                 address,
-                StatefileUse(writerFolder == nil ? .read : .readWrite, .records),
+                StatefileUse(writerDirectory == nil ? .read : .readWrite, .records),
                 hostName: header.hostNames[0],
-                stateDirectory: writerFolder
+                stateDirectory: writerDirectory
             )
             _ = try open()
         }
@@ -115,16 +115,16 @@ struct PoolRecordTests {
     @Test func aNewRunKeepsAllCopiesAndReadersFollowIt() throws {
         let bench = try GaneshaBench()
         let header = try bench.format()
-        let (address, folder) = (bench.address, bench.folder)
+        let (address, directory) = (bench.address, bench.directory)
         try bench.client.run {
             let reader = try Records(header, at: address)
             #expect(try reader.read() == [0, 0, 0, 0])
-            let first = try Records(header, at: address, writerFolder: folder + "/state")
+            let first = try Records(header, at: address, writerDirectory: directory + "/state")
             #expect(first.openPath == nil)
             #expect(try first.write(1, copy: 0) == nil)
             #expect(try first.write(2, copy: 1) == nil)
             #expect(try reader.read() == [1, 2, 0, 0])
-            let second = try Records(header, at: address, writerFolder: folder + "/state")
+            let second = try Records(header, at: address, writerDirectory: directory + "/state")
             #expect(try second.read() == [1, 2, 0, 0])
             #expect(try second.write(3, copy: 2) == nil)
             // The reader has a handle of the former run's file, which is gone.
@@ -134,14 +134,14 @@ struct PoolRecordTests {
         #expect(try bench.check().problems.isEmpty)
     }
 
-    @Test func aFormerRunThatComesToLifeAgainWritesNothing() throws {
+    @Test func aFormerRunThatComesToIncarnationAgainWritesNothing() throws {
         let bench = try GaneshaBench()
         let header = try bench.format()
-        let (address, folder) = (bench.address, bench.folder)
+        let (address, directory) = (bench.address, bench.directory)
         try bench.client.run {
-            let former = try Records(header, at: address, writerFolder: folder + "/state")
+            let former = try Records(header, at: address, writerDirectory: directory + "/state")
             #expect(try former.write(1, copy: 0) == nil)
-            let present = try Records(header, at: address, writerFolder: folder + "/state")
+            let present = try Records(header, at: address, writerDirectory: directory + "/state")
             #expect(try present.write(2, copy: 1) == nil)
             #expect(try former.write(3, copy: 1) != nil)
             #expect(try present.read() == [1, 2, 0, 0])
@@ -151,9 +151,9 @@ struct PoolRecordTests {
     @Test func aWriteOfUnknownOutcomeEndsTheFileAndTheNextOneHasWhatWasAcknowledged() throws {
         let bench = try GaneshaBench()
         let header = try bench.format()
-        let (address, folder) = (bench.address, bench.folder)
+        let (address, directory) = (bench.address, bench.directory)
         try bench.client.run {
-            let writer = try Records(header, at: address, writerFolder: folder + "/state")
+            let writer = try Records(header, at: address, writerDirectory: directory + "/state")
             #expect(try writer.write(1, copy: 0) == nil)
             bench.freeze()
             #expect(try writer.write(2, copy: 1, within: .milliseconds(200)) != nil)
@@ -179,12 +179,12 @@ struct PoolRecordTests {
     @Test func aStatefileAndItsRunFilesAreMadeWhileTheServerIsInItsGracePeriod() throws {
         let bench = try GaneshaBench(GaneshaBench.Export(isAsDocumented: true))
         let header = try bench.format()
-        let (address, folder) = (bench.address, bench.folder)
+        let (address, directory) = (bench.address, bench.directory)
         try bench.client.run {
-            let manager = try Records(header, at: address, writerFolder: folder + "/state")
+            let manager = try Records(header, at: address, writerDirectory: directory + "/state")
             #expect(manager.openPath == nil)
             #expect(try manager.write(1, copy: 0) == nil)
-            let daemon = try PoolHost(1, of: header, at: address, folder: folder)
+            let daemon = try PoolHost(1, of: header, at: address, directory: directory)
             #expect(daemon.round(daemon.ballot(2)).ballotWrite == .succeeded)
         }
         #expect(bench.names(in: "records") == ["0.1", "1.0", "2.0"])

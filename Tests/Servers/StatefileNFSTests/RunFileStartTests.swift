@@ -11,10 +11,11 @@ struct RunFileStartTests {
     /// The promises of a host's ballot block, for all that readers can have seen of `history`.
     ///
     /// 1. A reading that begins after a write was acknowledged shows it, or a newer one.
-    /// 2. When a life begins to write, its file holds whatever any reading ever shows of former lives, sooner
+    /// 2. When an incarnation begins to write, its file holds whatever any reading ever shows of former
+    /// lives, sooner
     ///    or later.
     /// 3. There is always something to read.
-    private func check(_ history: FolderHistory, allReaders: Bool, _ name: String) -> Int {
+    private func check(_ history: DirectoryHistory, allReaders: Bool, _ name: String) -> Int {
         let count = history.states.count
         var readings = 0
         for fault in history.faults { Issue.record("\(name): \(fault)") }
@@ -40,19 +41,19 @@ struct RunFileStartTests {
         return readings
     }
 
-    /// How many requests a whole life takes.
-    private func requestCount(after prefix: FolderHistory, writeCount: Int) -> Int {
-        var trial = prefix
-        let before = trial.states.count
-        trial.live(writeCount: writeCount, crash: nil)
-        return trial.states.count - before
+    /// How many requests a whole run takes.
+    private func requestCount(after prefix: DirectoryHistory, writeCount: Int) -> Int {
+        var testFailover = prefix
+        let before = testFailover.states.count
+        testFailover.live(writeCount: writeCount, crash: nil)
+        return testFailover.states.count - before
     }
 
     @Test(arguments: [true, false])
     func aCrashAtEveryStepLosesNothing(keepsRuns: Bool) {
         var scenarios = 0
         var readings = 0
-        let fresh = FolderHistory(keepsRuns: keepsRuns)
+        let fresh = DirectoryHistory(keepsRuns: keepsRuns)
         for at in 0..<requestCount(after: fresh, writeCount: 3) {
             for after in Array(-1...14) {
                 var history = fresh
@@ -72,7 +73,7 @@ struct RunFileStartTests {
     @Test(arguments: [true, false])
     func twoCrashesAfterEachOtherLoseNothing(keepsRuns: Bool) {
         var scenarios = 0
-        let fresh = FolderHistory(keepsRuns: keepsRuns)
+        let fresh = DirectoryHistory(keepsRuns: keepsRuns)
         for first in 0..<requestCount(after: fresh, writeCount: 2) {
             for firstLands in Array(-1...16) {
                 var once = fresh
@@ -107,7 +108,7 @@ struct RunFileStartTests {
         let seed: UInt64 = 4
         var generator = SeededGenerator(seed: seed)
         for scenario in 0..<6_000 {
-            var history = FolderHistory(keepsRuns: scenario % 2 == 0)
+            var history = DirectoryHistory(keepsRuns: scenario % 2 == 0)
             var crashes: [String] = []
             for _ in 0..<3 {
                 let at = Int.random(in: 0...8, using: &generator)
@@ -134,7 +135,7 @@ struct RunFileStartTests {
         #expect(listing.files(of: 1) == [RunFileName(row: 1, run: 0)])
     }
 
-    @Test func aRunIsAboveTheFolderAndTheHostsOwnRecord() {
+    @Test func aRunIsAboveTheDirectoryAndTheHostsOwnRecord() {
         for (lastRun, names, expected) in [
             (UInt64(0), ["2.0", "2.7", "1.9"], UInt64(8)), (12, ["2.0", "2.7"], 13), (7, ["2.0"], 8),
         ] {

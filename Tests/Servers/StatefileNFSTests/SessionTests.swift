@@ -86,8 +86,8 @@ struct SessionTests {
             let deadline = SessionTests.soon()
             var session = try NFSSession.open(address, deadline: deadline)
             let root = session.root
-            let folder = try session.makeFolder("ballots", in: root, deadline: deadline)
-            let file = try session.create("one", in: folder, deadline: deadline)
+            let directory = try session.makeDirectory("ballots", in: root, deadline: deadline)
+            let file = try session.create("one", in: directory, deadline: deadline)
             var buffer = AlignedBuffer(minimumByteCount: 4096)
             buffer.withMutableBytes { bytes in
                 for index in bytes.indices { bytes[index] = UInt8(truncatingIfNeeded: index) }
@@ -100,10 +100,10 @@ struct SessionTests {
                 name: "one",
                 deadline: deadline
             )
-            try session.rename("one", to: "two", in: folder, deadline: deadline)
-            let names = try session.list(folder, name: "ballots", deadline: deadline)
+            try session.rename("one", to: "two", in: directory, deadline: deadline)
+            let names = try session.list(directory, name: "ballots", deadline: deadline)
             #expect(names == ["two"])
-            let found = try session.lookUp(["one", "two"], in: folder, deadline: deadline)
+            let found = try session.lookUp(["one", "two"], in: directory, deadline: deadline)
             #expect(found[0] == nil)
             #expect(found[1]?.attributes.byteCount == 16)
             #expect(found[1]?.handle == file)
@@ -111,8 +111,8 @@ struct SessionTests {
             try session.read([part], into: &buffer, name: "two", deadline: deadline)
             let read = buffer.withBytes(in: 100..<108) { bytes in bytes.indices.map { bytes[$0] } }
             #expect(read == [20, 21, 22, 23, 24, 25, 26, 27])
-            try session.remove("two", in: folder, deadline: deadline)
-            let rest = try session.list(folder, name: "ballots", deadline: deadline)
+            try session.remove("two", in: directory, deadline: deadline)
+            let rest = try session.list(directory, name: "ballots", deadline: deadline)
             #expect(rest.isEmpty)
             let limit = session.readLimit
             #expect(limit >= 1 << 16)
@@ -274,7 +274,7 @@ struct SessionTests {
         try bench.client.run {
             do throws(NFSError) {
                 _ = try Written(address)
-                Issue.record("nobody may write to a folder of root")
+                Issue.record("nobody may write to a directory of root")
             } catch {
                 #expect(error == .refused(address, .making("one"), .noPermission))
                 #expect(error.description.contains("no_root_squash"))
@@ -282,7 +282,7 @@ struct SessionTests {
         }
     }
 
-    @Test func aMissingFolderAndAMissingExportAreNamed() throws {
+    @Test func aMissingDirectoryAndAMissingExportAreNamed() throws {
         let bench = try GaneshaBench()
         var missing = bench.address
         missing.path += "/nothing"
@@ -355,7 +355,7 @@ struct SessionTests {
     @Test func aFullDiskIsNamed() throws {
         let bench = try GaneshaBench()
         let address = bench.address
-        let disk = try SmallDisk(at: bench.exported, image: bench.folder + "/disk.img", byteCount: 2 << 20)
+        let disk = try SmallDisk(at: bench.exported, image: bench.directory + "/disk.img", byteCount: 2 << 20)
         defer { disk.remove() }
         bench.kill()
         try bench.start()

@@ -83,9 +83,9 @@ struct UnplugTests {
             proxyThread.end()
         }
         proxyThread.begin { try? proxy.serve() }
-        let (address, folder) = (bench.address, bench.folder)
+        let (address, directory) = (bench.address, bench.directory)
         let tally = try bench.client.run { () -> (cuts: Int, unknown: Int, late: Int) in
-            try UnplugTests.run(proxy, header, address, folder)
+            try UnplugTests.run(proxy, header, address, directory)
         }
         print("unplug: \(tally)")
         #expect(tally.cuts == UnplugTests.cutCount)
@@ -100,14 +100,20 @@ struct UnplugTests {
         _ proxy: CuttingProxy,
         _ header: StatefileHeader,
         _ address: NFSAddress,
-        _ folder: String
+        _ directory: String
     ) throws -> (cuts: Int, unknown: Int, late: Int) {
         var through = address
         through.server = "127.0.0.1"
         through.nfsPort = 12049
         through.mountPort = 12048
-        let writer = try PoolHost(0, of: header, at: through, folder: folder, ioDeadline: .milliseconds(250))
-        var witness = Witness(host: try PoolHost(1, of: header, at: address, folder: folder))
+        let writer = try PoolHost(
+            0,
+            of: header,
+            at: through,
+            directory: directory,
+            ioDeadline: .milliseconds(250)
+        )
+        var witness = Witness(host: try PoolHost(1, of: header, at: address, directory: directory))
         var book = Book()
         var generator = SeededGenerator(seed: 20)
         var tally = (cuts: 0, unknown: 0, late: 0)
@@ -155,7 +161,9 @@ struct UnplugTests {
         while BootClock().now() < deadline {
             let result = writer.round()
             book.read(result, row: 0)
-            if book.isCertain, result.ballotsRead, result.formerLivesSettled, result.unsettledSubBlocks == 0 {
+            if book.isCertain, result.ballotsRead, result.formerIncarnationsSettled,
+                result.unsettledSubBlocks == 0
+            {
                 #expect(book.newest >= before, "\(what): an acknowledged ballot is gone")
                 return
             }
@@ -164,7 +172,7 @@ struct UnplugTests {
         let last = writer.result
         throw LabError(
             "\(what): the rounds did not recover: ballots read \(last.ballotsRead), unsettled "
-                + "\(last.unsettledSubBlocks), quarantine over \(last.formerLivesSettled), valid records "
+                + "\(last.unsettledSubBlocks), late-write wait over \(last.formerIncarnationsSettled), valid records "
                 + "\(last.ballots.map(\.validCount)): \(writer.report.current)"
         )
     }

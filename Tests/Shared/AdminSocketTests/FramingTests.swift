@@ -35,7 +35,7 @@ private func answer(_ line: String) -> String {
         #expect(reply == #"{"id":3,"ok":true,"result":{"message":"lab2 by ann"}}"# + "\n")
     }
 
-    @Test func aRefusalCarriesCodeAndSentence() {
+    @Test func aRefusalCarriesCodeAndMessage() {
         let reply = answer(#"{"id":4,"command":"fence","host":"nobody"}"#)
         #expect(
             reply
@@ -83,7 +83,7 @@ private func answer(_ line: String) -> String {
         #expect(read == liveset)
         var status = StatusReport()
         status.hosts = [HostReport()]
-        status.joinObstacle = JoinObstacleReport(obstacle: .noStatefile, hosts: [], sentence: "x")
+        status.joinObstacle = JoinObstacleReport(obstacle: .noStatefile, hosts: [], message: "x")
         #expect(try JSONDecoder().decode(StatusReport.self, from: JSONEncoder().encode(status)) == status)
     }
 }

@@ -51,7 +51,7 @@ struct EventRuleTests {
         bench.run(100)
         let successor = HostIndex(try #require(bench.pool.coordinator))
         let move = StackEvent.lockMoved(from: HostIndex(2), to: successor, isHandover: false)
-        let fence = StackEvent.fenced(HostIndex(host), .silent, lastWords: "", hadStorage: true)
+        let fence = StackEvent.fenced(HostIndex(host), .silent, fenceReason: "", hadStorage: true)
         #expect(bench.events == (host == 2 ? [fence, move] : [fence]))
     }
 

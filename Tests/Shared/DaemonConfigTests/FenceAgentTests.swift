@@ -68,7 +68,7 @@ struct FenceAgentTests {
         var agent = FenceAgent(host: "lab2", program: program)
         var other = FenceAgent(host: "lab3", program: "/usr/sbin/fence_ipmilan")
         (agent.options, other.options) = (options, ["ip": "a"])
-        let said = agent.obstacle(among: [agent, other], folder: "/etc/holdfast/agents")
+        let said = agent.obstacle(among: [agent, other], directory: "/etc/holdfast/agents")
         #expect(phrase.map { said?.contains($0) == true } ?? (said == nil), "\(said ?? "none")")
     }
 
@@ -77,27 +77,27 @@ struct FenceAgentTests {
         .enabled(if: geteuid() == 0, "the program must belong to root")
     )
     func secrets() throws {
-        let folder = "/tmp/holdfast-agents-\(UUID())"
-        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
-        defer { try? FileManager.default.removeItem(atPath: folder) }
+        let directory = "/tmp/holdfast-agents-\(UUID())"
+        try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: false)
+        defer { try? FileManager.default.removeItem(atPath: directory) }
         func put(_ text: String, _ name: String, _ permissions: Int) throws {
-            try Data(text.utf8).write(to: URL(filePath: folder + name))
+            try Data(text.utf8).write(to: URL(filePath: directory + name))
             try FileManager.default.setAttributes(
                 [.posixPermissions: permissions],
-                ofItemAtPath: folder + name
+                ofItemAtPath: directory + name
             )
         }
-        var agent = FenceAgent(host: "lab2", program: folder + "/pdu")
-        agent.secretFiles = ["password": folder + "/secret"]
+        var agent = FenceAgent(host: "lab2", program: directory + "/pdu")
+        agent.secretFiles = ["password": directory + "/secret"]
         try put("", "/pdu", 0o755)
-        #expect(throws: ConfigError.self) { try agent.readSecrets(folder: folder) }
+        #expect(throws: ConfigError.self) { try agent.readSecrets(directory: directory) }
         for (text, permissions) in [("hunter2\n", 0o640), ("\"hunter2\"\n", 0o600)] {
             try put(text, "/secret", permissions)
-            #expect(throws: ConfigError.self) { try agent.readSecrets(folder: folder) }
+            #expect(throws: ConfigError.self) { try agent.readSecrets(directory: directory) }
         }
         try put("hunter2\n", "/secret", 0o600)
-        #expect(try agent.readSecrets(folder: folder) == ["password": "hunter2"])
+        #expect(try agent.readSecrets(directory: directory) == ["password": "hunter2"])
         try put("", "/pdu", 0o775)
-        #expect(throws: ConfigError.self) { try agent.readSecrets(folder: folder) }
+        #expect(throws: ConfigError.self) { try agent.readSecrets(directory: directory) }
     }
 }

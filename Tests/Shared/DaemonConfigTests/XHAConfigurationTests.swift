@@ -122,14 +122,14 @@ import Testing
         #expect(throws: ConfigError.self) { try settings(text, line) }
     }
 
-    /// A folder stands for sysfs, because xen_wdt needs Xen.
+    /// A directory stands for sysfs, because xen_wdt needs Xen.
     @Test func xensWatchdogIsFoundBehindAnother() throws {
         let sysfs = FileManager.default.temporaryDirectory.path + "/holdfast-sysfs-\(OwnProcess.number)"
         defer { try? FileManager.default.removeItem(atPath: sysfs) }
         for (name, identity, expected) in [
             ("watchdog0", "iTCO_wdt", nil), ("watchdog1", "xen_wdt", "/dev/watchdog1"),
         ] {
-            try Folder.make("\(sysfs)/\(name)")
+            try Directory.make("\(sysfs)/\(name)")
             try WholeFile.write([Array(identity.utf8)], as: "identity", in: "\(sysfs)/\(name)")
             #expect(Dom0.xenWatchdog(sysfs: sysfs) == expected)
         }

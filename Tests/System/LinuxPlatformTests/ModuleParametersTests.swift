@@ -5,7 +5,7 @@ import Testing
 @Suite("Watchdogs whose modules are configured not to reset the host")
 struct ModuleParametersTests {
     private func limit(of driver: WatchdogDriver, _ files: [String: String]) throws -> WatchdogLimit? {
-        let root = try RootFolder(files)
+        let root = try RootDirectory(files)
         return driver.limit(ModuleParameters(root: root.path))
     }
 
@@ -70,9 +70,9 @@ struct ModuleParametersTests {
     @Test("the refusal names the parameter and says what to do")
     func refusal() throws {
         let found = try #require(try limit(of: .softdog, ["dev/kmsg": Self.line(1)]))
-        let sentence = WatchdogError.resetsNothing(path: "/dev/watchdog0", limit: found).description
-        #expect(sentence.contains("soft_noboot=1"))
-        #expect(sentence.contains("does not join"))
-        #expect(sentence.contains("holdfast watchdog test"))
+        let message = WatchdogError.resetsNothing(path: "/dev/watchdog0", limit: found).description
+        #expect(message.contains("soft_noboot=1"))
+        #expect(message.contains("does not join"))
+        #expect(message.contains("holdfast watchdog test"))
     }
 }

@@ -12,7 +12,7 @@ struct PathWalkTests {
         for (name, permissions) in [
             ("private", 0o700), ("open", 0o777), ("sticky", 0o1777), ("open/own", 0o755),
         ] {
-            try Folder.makeNew(root + "/" + name, permissions: UInt32(permissions))
+            try Directory.makeNew(root + "/" + name, permissions: UInt32(permissions))
         }
         try directory.write("canary", to: "private/canary")
     }
@@ -24,20 +24,20 @@ struct PathWalkTests {
 
     private func expectUntouched() throws {
         #expect(try directory.text(of: "private/canary") == "canary")
-        #expect(try Folder.names(in: root + "/private") == ["canary"])
+        #expect(try Directory.names(in: root + "/private") == ["canary"])
         #expect(try FileStatus.of(root + "/private").permissions == 0o700)
     }
 
     @Test("our own links work, whether they are absolute, relative or in a chain")
     func ownLinks() throws {
-        try Folder.makeLink(root + "/sticky/images", to: root + "/open/../private/")
-        try Folder.makeLink(root + "/images", to: "private")
-        try Folder.makeLink(root + "/disk", to: "./images/canary")
+        try Directory.makeLink(root + "/sticky/images", to: root + "/open/../private/")
+        try Directory.makeLink(root + "/images", to: "private")
+        try Directory.makeLink(root + "/disk", to: "./images/canary")
         for name in ["images/canary", "disk", "images/../disk", "sticky/images/canary"] {
             #expect(try directory.text(of: name) == "canary")
         }
         try WholeFile.write([[1]], as: "new", in: root + "/images")
-        #expect(try Folder.names(in: root + "/images/").sorted() == ["canary", "new"])
+        #expect(try Directory.names(in: root + "/images/").sorted() == ["canary", "new"])
         #expect(isRefused { _ = try Descriptor.open(root + "/disk", [.read, .noFollow]) })
     }
 
@@ -56,31 +56,31 @@ struct PathWalkTests {
     )
     func plantedLinks(place: String) throws {
         let (link, file) = ("\(root)/\(place)/link", "\(root)/\(place)/file")
-        try Folder.makeLink(link + "-before", to: root + "/private")
-        try Folder.makeLink(file + "-before", to: root + "/private/canary")
+        try Directory.makeLink(link + "-before", to: root + "/private")
+        try Directory.makeLink(file + "-before", to: root + "/private/canary")
         #expect(SmallFile.firstLine(of: file + "-before") == "canary")
         usleep(200_000)
         for path in [link, file] { try WholeFile.rename(path + "-before", to: path) }
         #expect(Descriptor.isUntrusted(file) && Descriptor.isUntrusted(link + "/missing"))
         #expect(isRefused { _ = try SmallFile.read(file) })
         #expect(isRefused { _ = try Descriptor.open(file, [.write, .create, .truncate]) })
-        #expect(isRefused { _ = try Folder.names(in: link) })
+        #expect(isRefused { _ = try Directory.names(in: link) })
         #expect(isRefused { try WholeFile.write([[1]], as: "canary", in: link) })
         #expect(isRefused { try WholeFile.rename(link + "/canary", to: root + "/moved") })
         #expect(isRefused { try SmallFile.remove(link + "/canary") })
-        #expect(isRefused { try Folder.remove(link + "/canary") })
-        #expect(isRefused { try Folder.make(link) })
-        #expect(isRefused { try Folder.make(link + "/new") })
-        #expect(isRefused { try Folder.makeLink(link + "/new", to: "/") })
-        #expect(isRefused { try Folder.setPermissions(0o755, of: link + "/") })
-        try Folder.remove(root + "/" + place)
+        #expect(isRefused { try Directory.remove(link + "/canary") })
+        #expect(isRefused { try Directory.make(link) })
+        #expect(isRefused { try Directory.make(link + "/new") })
+        #expect(isRefused { try Directory.makeLink(link + "/new", to: "/") })
+        #expect(isRefused { try Directory.setPermissions(0o755, of: link + "/") })
+        try Directory.remove(root + "/" + place)
         #expect(!SmallFile.exists(root + "/" + place))
         try expectUntouched()
     }
 
     @Test("another account's link is refused", .enabled(if: geteuid() == 0))
     func otherOwners() throws {
-        try Folder.makeLink(root + "/link", to: root + "/private/canary")
+        try Directory.makeLink(root + "/link", to: root + "/private/canary")
         #expect(unsafe lchown(root + "/link", 65534, 65534) == 0)
         #expect(isRefused { _ = try directory.text(of: "link") })
     }
@@ -106,7 +106,7 @@ struct PathWalkTests {
 
     @Test("a loop of links ends with the kernel's error")
     func loop() throws {
-        try Folder.makeLink(root + "/loop", to: "loop")
+        try Directory.makeLink(root + "/loop", to: "loop")
         #expect(throws: SystemError(call: "open", subject: root + "/loop", code: ELOOP)) {
             try directory.text(of: "loop")
         }

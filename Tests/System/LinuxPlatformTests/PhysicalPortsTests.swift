@@ -26,11 +26,11 @@ struct PhysicalPortsTests {
     func hazards() throws {
         let root = "/tmp/holdfast-ports-\(KernelRandom.bits64())"
         defer { try? FileManager.default.removeItem(atPath: root) }
-        for folder in [
+        for directory in [
             "br0/lower_bond0", "br0/bridge", "bond0/lower_eno1", "bond0/lower_eno2", "bond0/bonding",
             "eno1/device",
             "eno2/device",
-        ] { try Folder.make("\(root)/\(folder)") }
+        ] { try Directory.make("\(root)/\(directory)") }
         func set(_ values: [String: String]) throws {
             for (file, value) in values {
                 try (value + "\n").write(toFile: "\(root)/\(file)", atomically: false, encoding: .utf8)

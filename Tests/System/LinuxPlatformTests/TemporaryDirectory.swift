@@ -10,7 +10,7 @@ final class TemporaryDirectory: Sendable {
         precondition(unsafe hf_make_directory(path, 0o700) == 0, "a test can make a directory in /tmp")
     }
 
-    deinit { try? Folder.remove(path) }
+    deinit { try? Directory.remove(path) }
 
     /// The names in it.
     func names() -> [String] {

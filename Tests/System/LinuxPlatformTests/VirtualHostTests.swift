@@ -4,7 +4,7 @@ import Testing
 @Suite("Hosts that are virtual machines")
 struct VirtualHostTests {
     private func evidence(_ files: [String: String]) throws -> String? {
-        let root = try RootFolder(files)
+        let root = try RootDirectory(files)
         return VirtualHost.evidence(root: root.path)
     }
 

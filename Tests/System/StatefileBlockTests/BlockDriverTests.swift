@@ -17,8 +17,8 @@ import Testing
         _ = try device.open(until: .distantFuture)
         try device.write(buffer, byteCount: 4096, offsetBytes: 0, until: .distantFuture)
         try device.read(offsetBytes: 0, byteCount: 4096, into: &buffer, until: .distantFuture)
-        let isOpen = try Folder.names(in: "/proc/self/fd").contains {
-            Folder.target(ofLink: "/proc/self/fd/" + $0) == bench.path
+        let isOpen = try Directory.names(in: "/proc/self/fd").contains {
+            Directory.target(ofLink: "/proc/self/fd/" + $0) == bench.path
         }
         #expect(isOpen == (major != 147))
         device.close()

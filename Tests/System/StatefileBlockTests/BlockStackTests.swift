@@ -3,19 +3,19 @@ import LinuxPlatform
 import Statefile
 import Testing
 
-/// Folder trees as Linux 6.1 lays them out below /sys.
+/// Directory trees as Linux 6.1 lays them out below /sys.
 @Suite struct BlockStackTests {
     private let root = "/tmp/holdfast-sysfs-\(KernelRandom.bits64())"
     private var stack: BlockStack { BlockStack(sysfs: root, proc: root + "/proc") }
 
-    /// A device with its folder below `devices`, its files, and the devices that it rests on.
+    /// A device with its directory below `devices`, its files, and the devices that it rests on.
     private func add(
         _ number: String,
-        _ folder: String,
+        _ directory: String,
         files: [String: String] = [:],
         on below: [String] = []
     ) throws {
-        let place = "\(root)/devices/\(folder)"
+        let place = "\(root)/devices/\(directory)"
         try FileManager.default.createDirectory(atPath: place + "/slaves", withIntermediateDirectories: true)
         for (name, text) in files {
             let path = "\(place)/\(name)"
@@ -23,26 +23,26 @@ import Testing
             try FileManager.default.createDirectory(atPath: parent, withIntermediateDirectories: true)
             try Data((text + "\n").utf8).write(to: URL(filePath: path))
         }
-        let up = String(repeating: "../", count: folder.split(separator: "/").count + 1)
+        let up = String(repeating: "../", count: directory.split(separator: "/").count + 1)
         for other in below {
             let name = other.split(separator: "/").last.map(String.init) ?? other
             try link(place + "/slaves/" + name, to: up + other)
         }
         let numbers = root + "/dev/block"
         try FileManager.default.createDirectory(atPath: numbers, withIntermediateDirectories: true)
-        try link(numbers + "/" + number, to: "../../devices/" + folder)
+        try link(numbers + "/" + number, to: "../../devices/" + directory)
     }
 
     private func link(_ path: String, to target: String) throws {
         try FileManager.default.createSymbolicLink(atPath: path, withDestinationPath: target)
     }
 
-    private func write(_ text: String, to name: String, inProc folder: String) throws {
+    private func write(_ text: String, to name: String, inProc directory: String) throws {
         try FileManager.default.createDirectory(
-            atPath: "\(root)/proc/\(folder)",
+            atPath: "\(root)/proc/\(directory)",
             withIntermediateDirectories: true
         )
-        try Data(text.utf8).write(to: URL(filePath: "\(root)/proc/\(folder)/\(name)"))
+        try Data(text.utf8).write(to: URL(filePath: "\(root)/proc/\(directory)/\(name)"))
     }
 
     @Test(arguments: [("off", 5), ("12 chk", 65), ("on", nil)])

@@ -56,7 +56,7 @@ import Testing
         #expect(result.ballotsRead)
         #expect(result.slots[1].slot.sequence == 5)
         #expect(result.ballots[1].newest.sequence == 6)
-        #expect(result.formerLivesSettled)
+        #expect(result.formerIncarnationsSettled)
         #expect(result.unsettledSubBlocks == 0)
         #expect(report.current.isOpen)
         #expect(report.current.error == nil)
@@ -143,50 +143,50 @@ import Testing
     }
 }
 
-/// [VIEW-3]: the quarantine on files and devices.
+/// [VIEW-3]: the late-write wait on files and devices.
 @Suite struct StaleWriteGuardTests {
     private let bench = FormatBench()
     private var lockPath: String { bench.directory + "/lock" }
 
-    @Test func isOverAtOnceWithoutAFormerLife() {
-        var lives = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .zero)
-        let isOver = lives.isOver(now: BootClock().now())
+    @Test func isOverAtOnceWithoutAFormerIncarnation() {
+        var incarnations = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .zero)
+        let isOver = incarnations.isOver(now: BootClock().now())
         #expect(isOver)
     }
 
     @Test func lastsWhileTheFormerProcessHoldsItsLock() {
         var former: StaleWriteGuard? = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .zero)
         #expect(former?.isOver(now: BootClock().now()) == true)
-        var lives = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .zero)
-        let whileHeld = lives.isOver(now: BootClock().now())
+        var incarnations = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .zero)
+        let whileHeld = incarnations.isOver(now: BootClock().now())
         #expect(!whileHeld)
-        let obstacle = lives.obstacle
+        let obstacle = incarnations.obstacle
         #expect(obstacle == .lockTaken(path: lockPath))
         former = nil
-        let afterwards = lives.isOver(now: BootClock().now())
+        let afterwards = incarnations.isOver(now: BootClock().now())
         #expect(afterwards)
     }
 
     @Test(arguments: [FormerWritesBound.sinceBoot(.seconds(60)), .untilTakenOver(orAfter: .seconds(60))])
     func beginsAgainWhenAnotherMachineHadTheName(bound: FormerWritesBound) {
-        var lives = StaleWriteGuard(lockPath: lockPath, bound: bound)
+        var incarnations = StaleWriteGuard(lockPath: lockPath, bound: bound)
         let takeover = MonotonicInstant(nanoseconds: 0) + .seconds(500)
-        var answers = [lives.isOver(now: takeover)]
-        lives.restart(now: takeover)
-        answers.append(lives.isOver(now: takeover + .seconds(59)))
-        answers.append(lives.isOver(now: takeover + .seconds(60)))
+        var answers = [incarnations.isOver(now: takeover)]
+        incarnations.restart(now: takeover)
+        answers.append(incarnations.isOver(now: takeover + .seconds(59)))
+        answers.append(incarnations.isOver(now: takeover + .seconds(60)))
         #expect(answers == [true, false, true])
     }
 
     @Test func lastsForTheStatedTimeAfterBoot() {
-        var lives = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .seconds(60))
+        var incarnations = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .seconds(60))
         let boot = MonotonicInstant(nanoseconds: 0)
-        let early = lives.isOver(now: boot + .seconds(59.9))
+        let early = incarnations.isOver(now: boot + .seconds(59.9))
         #expect(!early)
-        let late = lives.isOver(now: boot + .seconds(60))
+        let late = incarnations.isOver(now: boot + .seconds(60))
         #expect(late)
         // Once over it stays over.
-        let again = lives.isOver(now: boot)
+        let again = incarnations.isOver(now: boot)
         #expect(again)
     }
 
@@ -194,8 +194,8 @@ import Testing
         let boot = MonotonicInstant(nanoseconds: 0)
         let start = boot + .seconds(1000)
         func next(at now: MonotonicInstant) -> (isOver: Bool, obstacle: StaleWriteGuard.Obstacle?) {
-            var lives = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .seconds(60))
-            return (lives.isOver(now: now), lives.obstacle)
+            var incarnations = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .seconds(60))
+            return (incarnations.isOver(now: now), incarnations.obstacle)
         }
         var former: StaleWriteGuard? = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .seconds(60))
         #expect(former?.isOver(now: start) == true)
@@ -224,11 +224,11 @@ import Testing
         #expect(next(at: start + .seconds(170)).isOver)
     }
 
-    @Test func aLockThatCannotBeMadeKeepsTheQuarantine() {
-        var lives = StaleWriteGuard(lockPath: "/nonexistent/lock", lateWriteWait: .zero)
-        let isOver = lives.isOver(now: BootClock().now())
+    @Test func aLockThatCannotBeMadeKeepsTheLateWriteWait() {
+        var incarnations = StaleWriteGuard(lockPath: "/nonexistent/lock", lateWriteWait: .zero)
+        let isOver = incarnations.isOver(now: BootClock().now())
         #expect(!isOver)
-        let text = lives.obstacle?.description
+        let text = incarnations.obstacle?.description
         #expect(text?.contains("/nonexistent/lock") == true)
     }
 }

@@ -45,7 +45,7 @@ struct StatefileAddressTests {
             ("iscsi://10.0.0.1/iqn.a/1/2", .badLUN("1/2")), ("iscsi://10.0.0.1/iqn.a/+1", .badLUN("+1")),
             ("nfs://filer/srv", .notAnAddress("filer")),
             ("nfs://10.0.0.1:2049/srv", .notAnAddress("10.0.0.1:2049")),
-            ("nfs://10.0.0.1", .noFolder("10.0.0.1")), ("nfs://10.0.0.1/", .noFolder("/")),
+            ("nfs://10.0.0.1", .noDirectory("10.0.0.1")), ("nfs://10.0.0.1/", .noDirectory("/")),
             ("nfs://10.0.0.1/srv?version=4", .versionFour("4")),
             ("nfs://10.0.0.1/srv?version=4.1", .versionFour("4.1")),
             ("nfs://10.0.0.1/srv?version=2", .badOption(name: "version", value: "2", allowed: "3")),

@@ -32,7 +32,7 @@ export async function request(command, names, options = []) {
     return JSON.parse(await spawn(line(command, options, names))).message;
 }
 
-/** Protects a VM outside the pool, and resolves to the sentences that say how that went. */
+/** Protects a VM outside the pool, and resolves to the messages that say how that went. */
 export async function protect(vm) {
     const { vms, refusals, obstacles } = await ask("vm protect", [vm.uuid], [`--host=${vm.home}`]);
     if (refusals.length) throw new Error(refusals.join(" "));

@@ -11,7 +11,7 @@ export function eventList(events) {
     return h("ol", { class: "events" }, events.map(event =>
         h("li", { key: event.messageID && `${event.atNanoseconds} ${event.messageID} ${event.sequence}` },
             h("time", null, moment(event.wallMilliseconds)), icon(TONES[event.level] ?? "bad"),
-            h("span", null, unseen(`${event.level}: `), message(sentence(event.sentence))))));
+            h("span", null, unseen(`${event.level}: `), message(sentence(event.message))))));
 }
 
 export function incidentCard() {
@@ -28,7 +28,7 @@ export function eventsCard() {
         changed();
     };
     const events = state.events.filter(event =>
-        LEVELS.indexOf(event.level) >= LEVELS.indexOf(level) && event.sentence.toLowerCase().includes(text.trim().toLowerCase()));
+        LEVELS.indexOf(event.level) >= LEVELS.indexOf(level) && event.message.toLowerCase().includes(text.trim().toLowerCase()));
     const choices = [["debug", "Everything"], ["notice", "Notices and worse"], ["warning", "Warnings and worse"], ["error", "Errors"]];
     return card("events", "Events", null,
         h("div", { class: "tools" },

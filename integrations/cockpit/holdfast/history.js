@@ -35,7 +35,7 @@ function recordedRange({ since, now, vms, failures, changes }) {
 function vmRow(own, outages, range) {
     const pieces = outages.filter(outage => outage.vm === own.vm).map(outage => ({
         tone: outage.cause === "planned" ? "warning" : "bad", from: outage.began.earliest, to: outage.ended?.latest ?? range.now,
-        title: `${when(outage.began)}, for ${outage.lengthWords}: ${outage.story}`,
+        title: `${when(outage.began)}, for ${outage.lengthText}: ${outage.story}`,
     }));
     const recorded = { tone: "good", from: own.since, to: range.now, title: "No outage" };
     return {
@@ -84,10 +84,10 @@ export function historyCards() {
         card("outages", "Outages", null, outages.length === 0 ? h("p", { class: "faint" }, "None in this time.") :
             table("Outages", ["Began", "VM", "#Down for", "What happened"], outages.slice(0, ROW_LIMIT).map(outage => ({
                 key: outage.number,
-                cells: [when(outage.began), outage.vm, outage.lengthWords, outage.ended ? sentence(outage.story) : badge("bad", sentence(outage.story))],
+                cells: [when(outage.began), outage.vm, outage.lengthText, outage.ended ? sentence(outage.story) : badge("bad", sentence(outage.story))],
             }))), more(outages, "outage")),
         history.changes.some(isWanted) && card("changes", "Changes", null, eventList(history.changes.filter(isWanted).slice(-ROW_LIMIT).reverse().map(change => ({
-            wallMilliseconds: change.wallSeconds * 1000, level: "notice", sentence: (change.vm ? `${change.vm}: ` : "") + change.text,
+            wallMilliseconds: change.wallSeconds * 1000, level: "notice", message: (change.vm ? `${change.vm}: ` : "") + change.text,
         })))),
     ];
 }

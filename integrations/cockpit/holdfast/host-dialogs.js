@@ -15,9 +15,9 @@ export async function openAnswer(title, question, describe) {
 }
 
 export function explainHost(name) {
-    openAnswer(`Why: ${name}`, ask("why", [name], ["--host"]), ({ sentences, events }) => [
-        h("p", null, h("strong", null, message(sentences[0]))),
-        h("ul", null, sentences.slice(1).map(text => h("li", null, message(sentence(text))))),
+    openAnswer(`Why: ${name}`, ask("why", [name], ["--host"]), ({ messages, events }) => [
+        h("p", null, h("strong", null, message(messages[0]))),
+        h("ul", null, messages.slice(1).map(text => h("li", null, message(sentence(text))))),
         events.length > 0 && [h("h3", null, "What this host noticed"), eventList(events.slice(-10).reverse())],
     ]);
 }

@@ -34,7 +34,7 @@ function editRule(rule) {
             values.kind === "hosts" && input("rule-hosts", "Hosts", values.hosts, set("hosts"), { required: true, size: 50 },
                 "Such as lab1:2, lab2. A higher number comes first."),
             checkbox("Required: a VM stays down rather than break the rule", values.required, set("required")),
-            checkbox("Failback: the pool migrates VMs to mend the rule", values.failback, set("failback")),
+            checkbox("Failback: the pool migrates VMs to repair the rule", values.failback, set("failback")),
         ],
         action: { label: "Save", run: () => dialog.conclude(request("rule add", names(), options())) },
     }));

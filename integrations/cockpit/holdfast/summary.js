@@ -1,4 +1,4 @@
-// The verdict, and the cards about the room for failures and about this host.
+// The verdict, and the cards about the capacity for failures and about this host.
 import { request } from "./commands.js";
 import { open } from "./dialog.js";
 import { h } from "./dom.js";
@@ -28,7 +28,7 @@ function changePromise() {
         title: "Host failures to tolerate",
         body: input("failures", "Number of hosts", failures, text => { failures = text; changed(); },
             { type: "number", min: 0, max: 63, required: true },
-            "The pool refuses any request that would leave too little room for this many failures."),
+            "The pool refuses any request that would leave too little capacity for this many failures."),
         action: {
             label: "Save",
             run: () => dialog.conclude(request("pool set", [`ha-host-failures-to-tolerate=${failures}`])),
@@ -40,7 +40,7 @@ function limit({ breach, not_restartable: unplaced }, memberCount) {
     if (unplaced.length) return `There is no place now for ${list(unplaced)}.`;
     if (!breach) return "No protected VM limits this.";
     if (!breach.is_proven) return "It may be more: the search for a plan reached its limit.";
-    if (breach.hosts.length >= memberCount) return "Any one host has room for all protected VMs.";
+    if (breach.hosts.length >= memberCount) return "Any one host has capacity for all protected VMs.";
     const cause = `If ${list(breach.hosts)} ${breach.hosts.length === 1 ? "fails" : "fail"}`;
     if (breach.rule) return `${cause}, ${list(breach.vms)} would stay down: ${breach.rule}.`;
     if (!breach.vms.length) return `${cause}, a protected VM does not fit.`;
@@ -49,16 +49,16 @@ function limit({ breach, not_restartable: unplaced }, memberCount) {
 }
 
 export function promiseCard(report) {
-    if (!state.promise) return card("promise", "Room for failures", null, h("p", { class: "faint" }, "Not known yet."));
+    if (!state.promise) return card("promise", "Capacity for failures", null, h("p", { class: "faint" }, "Not known yet."));
     const { answer, failuresToTolerate: configured, failuresToTolerateNow: now, isOvercommitted } = state.promise;
     const most = Math.min(answer.max_failures, Math.max(0, report.members.length - 1));
     const remedies = answer.breach?.remedies ?? [];
     const setting = `${count(configured ?? 0, "failure")} configured${now < configured ? `, ${now} during maintenance` : ""}`;
-    return card("promise", "Room for failures", adminButton("Change", "failures to tolerate", changePromise),
-        h("p", null, h("strong", null, most ? `There is room to lose ${count(most, "host")}.` : "There is no room to lose a host.")),
+    return card("promise", "Capacity for failures", adminButton("Change", "failures to tolerate", changePromise),
+        h("p", null, h("strong", null, most ? `There is capacity to lose ${count(most, "host")}.` : "There is no capacity to lose a host.")),
         h("p", null, limit(answer, report.members.length)),
         h("p", null, configured === undefined
-            ? badge("off", "No room is reserved")
+            ? badge("off", "No capacity is reserved")
             : badge(isOvercommitted ? "bad" : "good", isOvercommitted ? `Over-committed: ${setting}` : setting)),
         remedies.length > 0 && h("details", null, h("summary", null, "What would help"),
             h("ul", null, remedies.map(remedy => h("li", null, message(sentence(remedy)))))));

@@ -57,12 +57,12 @@ export function hears(listener, sender) {
 }
 
 function isDown(vm) {
-    return vm.isWantedOn && vm.state !== "running" && vm.state !== "leaving";
+    return vm.isDesiredOn && vm.state !== "running" && vm.state !== "leaving";
 }
 
 /** `unsure` holds the hosts whose reports are out of date. */
 export function judgeVM(vm, unsure) {
-    const risk = vm.risk ?? vm.doubt;
+    const risk = vm.risk ?? vm.blockedReason;
     const isPlain = ["running", "off"].includes(vm.reason.code) && !vm.remarks;
     const namesHold = [vm.reason, ...vm.remarks ?? []].some(reason => ["held", "off-held"].includes(reason.code));
     const note = [!isPlain && vm.note, !namesHold && !isDown(vm) && risk].filter(Boolean).join("; ");
@@ -74,7 +74,7 @@ export function judgeVM(vm, unsure) {
     return { word, tone: tones[vm.state] ?? "warning", note, risk, isDown: isDown(vm), isOdd: isDown(vm) || Boolean(risk) };
 }
 
-/** The sentences of `holdfast status`. Good news is held back if the newer status contradicts it. */
+/** The messages of `holdfast status`. Good news is held back if the newer status contradicts it. */
 export function judgePool({ overview, status: { report } }, hosts) {
     const isInDoubt = report.phase !== "member" || !report.statefile.isLive || hosts.some(host => host.tone === "bad");
     if (!overview || overview.tone === "good" && isInDoubt) return { tone: isInDoubt ? "warning" : "off", title: "Checking the pool…" };

@@ -9,8 +9,8 @@ import { changed, state } from "./state.js";
 import { PRIORITIES, count, memory, sentence } from "./words.js";
 
 const MEANINGS = {
-    "restart": "It restarts before all others, and the pool keeps room for it.",
-    "best-effort": "It restarts if the protected VMs leave room.",
+    "restart": "It restarts before all others, and the pool keeps capacity for it.",
+    "best-effort": "It restarts if the protected VMs leave capacity.",
     "": "It stays off when its host fails.",
 };
 
@@ -31,12 +31,12 @@ function standbyRow({ host, ineligible, checks }) {
 }
 
 export function explainVM(name) {
-    openAnswer(`Why: ${name}`, ask("why", [name], ["--vm"]), ({ sentences, standbys, ledger }) => [
-        h("p", null, h("strong", null, message(sentences[0]))),
-        h("ul", null, sentences.slice(1).map(text => h("li", null, message(sentence(text))))),
+    openAnswer(`Why: ${name}`, ask("why", [name], ["--vm"]), ({ messages, standbys, history }) => [
+        h("p", null, h("strong", null, message(messages[0]))),
+        h("ul", null, messages.slice(1).map(text => h("li", null, message(sentence(text))))),
         standbys.length > 0 && table("Standby checks", ["Host", ...CHECKS, "Reason"], standbys.map(standbyRow)),
         ledger.length > 0 && [h("h3", null, "The last steps"), eventList(ledger.slice(-10).reverse().map(entry => ({
-            wallMilliseconds: entry.wallSeconds * 1000, level: "notice", sentence: entry.text,
+            wallMilliseconds: entry.wallSeconds * 1000, level: "notice", message: entry.text,
         })))],
     ]);
 }
@@ -139,7 +139,7 @@ export function moveDisks(vm) {
         title: `Move the disks of ${vm.name}`,
         body: [
             h("p", null, `Only ${vm.host} has ${vm.localDisk}. The VM runs during the copy, and is paused for a moment at the end. The old disks stay.`),
-            input("disk-target", "Shared folder or storage pool", target, text => { target = text; changed(); },
+            input("disk-target", "Shared directory or storage pool", target, text => { target = text; changed(); },
                 { required: true, placeholder: "/srv/vms" }, "Every host needs it under the same path."),
         ],
         action: { label: "Move disks", isDisabled: !target, run: () => dialog.conclude(request("vm move-disk", [vm.name], [option(), "--no-wait"])) },

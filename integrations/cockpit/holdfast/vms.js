@@ -27,8 +27,8 @@ const ORDERS = {
 
 /** Each action for several VMs, with its dialog and the VMs to which it applies. */
 const ACTIONS = [
-    ["Start", startVMs, vm => !vm.isOutside && !vm.isWantedOn],
-    ["Stop", stopVMs, vm => !vm.isOutside && vm.isWantedOn],
+    ["Start", startVMs, vm => !vm.isOutside && !vm.isDesiredOn],
+    ["Stop", stopVMs, vm => !vm.isOutside && vm.isDesiredOn],
     ["Restart", restartVMs, vm => !vm.isOutside && vm.state === "running"],
     ["Migrate", migrateVMs, vm => !vm.isOutside && vm.state === "running"],
     ["Protect", protectVMs, vm => !vm.haRestartPriority],
@@ -43,7 +43,7 @@ function filter(change) {
     changed();
 }
 
-/** When other hosts last started a stand-in for the VM. */
+/** When other hosts last started a test VM for the VM. */
 function proofs(vm) {
     const lines = Object.entries(vm.provedOn ?? {}).filter(([host]) => host !== vm.host).sort(([one], [two]) => byName(one, two));
     return lines.length > 0 && h("div", { class: "faint" },
@@ -113,7 +113,7 @@ function row({ vm, verdict }) {
                 vm.diskMovePercent !== undefined ? adminButton("Cancel move", vm.name, () => cancelDiskMove(vm))
                     : vm.localDisk ? adminButton("Move disks", vm.name, () => moveDisks(vm))
                     : vm.state === "running" ? adminButton("Migrate", vm.name, () => migrateVMs([vm])) : button("Migrate", vm.name, null, { disabled: true }),
-                vm.isWantedOn ? adminButton("Stop", vm.name, () => stopVMs([vm])) : adminButton("Start", vm.name, () => startVMs([vm])),
+                vm.isDesiredOn ? adminButton("Stop", vm.name, () => stopVMs([vm])) : adminButton("Start", vm.name, () => startVMs([vm])),
             ]],
         ],
     };

@@ -56,7 +56,7 @@ struct PoolAudit {
 
     /// What each host survives; hosts with the same layout share a sentence.
     func survival(_ limits: OutageLimits, gated: [String] = []) -> [String] {
-        let sentences = hosts.compactMap { host in
+        let messages = hosts.compactMap { host in
             results[host.name].map { audit in
                 let ports = audit.networks.map(\.ports)
                 let layout = Survival(
@@ -66,12 +66,12 @@ struct PoolAudit {
                     limits: limits,
                     isGated: gated.contains(host.name)
                 )
-                return (host: host.name, text: layout.sentence)
+                return (host: host.name, text: layout.message)
             }
         }
-        let texts = sentences.map(\.text).uniqued
+        let texts = messages.map(\.text).uniqued
         guard texts.count > 1 else { return texts }
-        return texts.map { text in sentences.filter { $0.text == text }.map(\.host).listed + ": " + text }
+        return texts.map { text in messages.filter { $0.text == text }.map(\.host).listed + ": " + text }
     }
 
     /// Whether the statefile's Ceph pool still serves after these failures, or the loss of any one OSD.
@@ -228,14 +228,14 @@ extension PoolCheckReport {
 }
 
 extension PoolPlanReport {
-    /// The weak spots of the room for failures.
+    /// The weak spots of the capacity for failures.
     func conditions(vmCount: Int) -> [Condition] {
         let racks = (answer.rackLosses ?? [:]).filter { !$0.value.isEmpty }.sorted { $0.key < $1.key }.map {
             Condition(.rackNotTolerated, .pool, ["rack": $0.key, "vms": PlainWords.list($0.value)])
         }
         let large = (answer.largeRacks ?? []).map { Condition(.rackTooLarge, ["rack": $0]) }
         return racks + large
-            + (vmCount > 0 && failuresToTolerate ?? 0 == 0 ? [Condition(.noRoomReserved)] : [])
+            + (vmCount > 0 && failuresToTolerate ?? 0 == 0 ? [Condition(.noCapacityReserved)] : [])
     }
 }
 

@@ -14,7 +14,7 @@ struct Survival: Equatable {
     /// Nil before the host's daemon runs.
     var isGated: Bool?
 
-    var sentence: String {
+    var message: String {
         let (ports, both) = (Set(networks.flatMap(\.self)), "\(limits.bothSeconds) s")
         let alone = limits.storageSeconds.map { "\($0) s" } ?? "any time"
         let without = "\(alone) without its storage\(hostCount == 1 ? " in a pool of two" : "")"

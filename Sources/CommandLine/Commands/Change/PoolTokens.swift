@@ -75,8 +75,8 @@ struct PoolTokens: ParsableCommand {
         @OptionGroup var changing: PoolChanging
 
         func run() throws {
-            guard let life = UnitText.timeSpan(expires),
-                (TimeSpan.seconds(1) ... .seconds(168 * 3600)).contains(life)
+            guard let incarnation = UnitText.timeSpan(expires),
+                (TimeSpan.seconds(1) ... .seconds(168 * 3600)).contains(incarnation)
             else {
                 throw CommandFailure(
                     .usage,
@@ -85,7 +85,7 @@ struct PoolTokens: ParsableCommand {
             }
             let own = try changing.connection.ask(.daemon, StatusCommand()).host
             let maker = try changing.report().configuration.host(named: own)?.publicKey ?? ""
-            let token = try NewToken(lasting: life, limit: uses.count, maker: maker)
+            let token = try NewToken(lasting: incarnation, limit: uses.count, maker: maker)
             let report = try changing.make(.addToken(token.record), "make the token \(token.record.id)")
             try token.show(statefile: report.statefile, changing.output)
         }
@@ -126,20 +126,20 @@ struct TokenUses: ParsableArguments {
 
 /// A token that was just made; this is the only place where it is known.
 struct NewToken {
-    static let usualLife = TimeSpan.seconds(4 * 3600)
+    static let usualIncarnation = TimeSpan.seconds(4 * 3600)
 
     private let text: String
     let record: JoinToken
 
     /// `maker` is the public key of this host; by its fingerprint a new host knows the true configuration.
-    init(lasting life: TimeSpan, limit: Int, maker: String) throws(CommandFailure) {
+    init(lasting incarnation: TimeSpan, limit: Int, maker: String) throws(CommandFailure) {
         text =
             HexDigits.text(Array(HexDigits.randomKey().prefix(16)))
             + SealingKey.fingerprint(of: HexDigits.bytes(maker) ?? [])
         guard let key = SealingKey(token: text) else {
             throw CommandFailure(.refused, "libcrypto cannot make an X25519 key")
         }
-        let end = WallClock.secondsSince1970 + life.nanoseconds / 1_000_000_000
+        let end = WallClock.secondsSince1970 + incarnation.nanoseconds / 1_000_000_000
         record = JoinToken(publicKey: HexDigits.text(key.publicKey), expiresAt: end, limit: limit)
     }
 

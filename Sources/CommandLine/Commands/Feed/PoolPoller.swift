@@ -31,8 +31,8 @@ struct PoolPicture {
     var vms: VMListReport?
     var hosts: HostListReport?
     var promise: PromiseCommand.Reply?
-    /// The ledger, reduced to its outages.
-    var ledger: LedgerReport?
+    /// The history, reduced to its outages.
+    var history: PoolHistoryReport?
     /// Oldest first.
     var events: [EventReport] = []
     /// The newest loss of each host that this run of the daemon saw.
@@ -99,9 +99,9 @@ struct PoolPoller {
             picture.hosts?.hosts[row].reportAgeMilliseconds = nil
         }
         changed(picture)
-        var outages = LedgerCommand()
+        var outages = HistoryCommand()
         outages.since = .max
-        picture.ledger = try? lists.call(outages)
+        picture.history = try? lists.call(outages)
     }
 
     mutating func refreshEvents() {

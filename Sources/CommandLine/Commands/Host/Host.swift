@@ -15,7 +15,7 @@ struct Host: ParsableCommand {
             CommandGroup(
                 name: "Emergency",
                 subcommands: [
-                    HostFence.self, HostConfirmDead.self, HostConfirmOff.self, HostClearHoldOut.self,
+                    HostFence.self, HostConfirmDead.self, HostConfirmOff.self, HostClearQuarantine.self,
                     HostEmergencyDisable.self,
                 ]
             ),

@@ -13,7 +13,7 @@ struct HostConfirmDead: OrderCommand {
             are recorded with every restart that relies on this.
 
             If this host waits because it may have a clone, give its own name. You then confirm that no other \
-            host has this name, and that no earlier life of this host runs anything.
+            host has this name, and that no earlier incarnation of this host runs anything.
 
             EXAMPLE: holdfast host confirm-dead lab3 --by "Ada Lovelace"
             """
@@ -33,7 +33,7 @@ struct HostConfirmDead: OrderCommand {
             """
             You confirm that \(host) has no power, runs nothing and writes to no disk.
             An isolated host answers no ping, and its VMs still run.
-            If it is this host, you confirm that no other host has its name and no earlier life of it runs anything.
+            If it is this host, you confirm that no other host has its name, and that no earlier run of it goes on.
             If that is wrong, its VMs run twice and their disks are destroyed. On record: \(name).
             """
         )

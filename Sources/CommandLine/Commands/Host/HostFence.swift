@@ -38,33 +38,36 @@ struct HostFence: OrderCommand {
             confirmation.yes ? nil : connection.forecast(without: host).map { " Until it is back, \($0)." }
         try confirmation.ask("\(host) will be reset. Every guest on it will be killed.\(fall ?? "")")
         let command = FenceCommand(host: host, by: asker.name)
-        let lives = try connection.ask(.daemon, LivesCommand())
+        let incarnations = try connection.ask(.daemon, IncarnationsCommand())
         // Just send the order if this host cannot follow it; a host never sees its own death certificate.
-        guard lives.isActive, lives.own != host, let life = lives.hosts.first(where: { $0.name == host }),
-            !noWait || !life.isMember
+        guard incarnations.isActive, incarnations.own != host,
+            let incarnation = incarnations.hosts.first(where: { $0.name == host }),
+            !noWait || !incarnation.isMember
         else {
             try order(command)
             return connection.record("fence \(host)", by: asker.name)
         }
-        guard life.reason != .left || life.isMember, life.phase != .unguarded || life.isCertified else {
+        guard incarnation.reason != .left || incarnation.isMember,
+            incarnation.phase != .unguarded || incarnation.isCertified
+        else {
             throw CommandFailure(
                 .refused,
                 "\(host) has no armed watchdog, so the pool cannot stop it; switch it off"
             )
         }
-        if life.isMember {
+        if incarnation.isMember {
             _ = try connection.ask(.daemon, command)
             connection.record("fence \(host)", by: asker.name)
         }
-        if noWait, !life.isCertified {
+        if noWait, !incarnation.isCertified {
             return try output.say("\(host) is removed already, and may still run")
         }
         var progress = ProgressBar(output)
         for _ in Polling(for: .seconds(Double(wait)), every: .milliseconds(100)) {
-            let present = (try? connection.ask(.daemon, LivesCommand())).flatMap { report in
+            let present = (try? connection.ask(.daemon, IncarnationsCommand())).flatMap { report in
                 report.isActive ? report.hosts.first { $0.name == host } : nil
             }
-            if let present, present.isCertified || present.number > life.number {
+            if let present, present.isCertified || present.number > incarnation.number {
                 return try output.say("\(host) is fenced; 'holdfast why \(host)' shows the proof")
             }
             if present?.isMember == true, present?.phase == .member {

@@ -76,7 +76,7 @@ struct HostLeave: OrderCommand {
         let deadline = now + wait
         while true {
             do {
-                awaitStandIn()
+                awaitTestVM()
                 // Check the phase first, because after an evacuation the manager asks to leave too.
                 if try daemon().phase == .member { try order(LeaveCommand(by: asker.name)) }
                 if wait > 0 { try waitUntilLeft(name, deadline) }
@@ -111,10 +111,10 @@ struct HostLeave: OrderCommand {
         }
     }
 
-    /// Waits for the end of a stand-in, which the daemon cannot tell from a guest.
-    private func awaitStandIn() {
+    /// Waits for the end of a test VM, which the daemon cannot tell from a guest.
+    private func awaitTestVM() {
         while (try? daemon())?.hasGuests == true,
-            let status = try? connection.ask(.manager, ManagerStatusCommand()), status.hasStandIn,
+            let status = try? connection.ask(.manager, ManagerStatusCommand()), status.hasTestVM,
             status.daemonAgeMilliseconds ?? .max < 5000
         {
             usleep(200_000)

@@ -54,7 +54,7 @@ enum HostListText {
     private static func paint(_ text: String, _ host: HostSummary, _ ink: Ink) -> String {
         switch host.state {
         case .member: ink.good(text)
-        case .silent, .removed, .lost, .fenced, .unguarded, .heldOut: ink.bad(text)
+        case .silent, .removed, .lost, .fenced, .unguarded, .quarantined: ink.bad(text)
         default: ink.warning(text)
         }
     }

@@ -59,7 +59,7 @@ struct Arming {
                 report("\(armed.count) of \(status.hosts.count) hosts are armed")
             case .disabled where hasBegun: return false
             case .active, .enabling, .disabled:
-                if let found = status.joinObstacle { obstacle = found.sentence }
+                if let found = status.joinObstacle { obstacle = found.message }
                 report("waiting for the hosts to join")
             }
             if let refusal = refusal() {

@@ -74,7 +74,7 @@ struct PlanText {
                 "\(breach.occasion): the search reached its limit without an answer, so this counts as not possible"
             ]
         }
-        var lines = ["what breaks it \(breach.occasion): " + breach.sentence]
+        var lines = ["what breaks it \(breach.occasion): " + breach.message]
         lines += breach.remedies.map { "  what would help: \($0)" }
         return lines
     }

@@ -86,7 +86,7 @@ struct PoolEnable: ParsableCommand {
         // that attempt would disable the pool.
         if !check, !status.membersElsewhere.isEmpty {
             let names = status.membersElsewhere.joined(separator: ", ")
-            let reason = status.joinObstacle?.sentence ?? "'holdfast status' shows the progress"
+            let reason = status.joinObstacle?.message ?? "'holdfast status' shows the progress"
             return try report(
                 .active,
                 "high availability is on (\(names)); this host has not joined yet: \(reason)",

@@ -7,11 +7,12 @@ import ManagerAPI
 struct PoolRebalance: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "rebalance",
-        abstract: "Migrate VMs to mend broken rules, to make room for failures, and to even out memory.",
+        abstract:
+            "Migrate VMs to repair broken rules, to free capacity for failures, and to even out memory.",
         discussion: """
             Required rules come first, then dead uplinks, then the failures to tolerate, then preferred rules. \
             Last, up to 200 migrations move VMs from full hosts to emptier ones, such as a repaired host. Those \
-            break no rule, and keep the room for failures. The load of the processors does not count.
+            break no rule, and keep the capacity for failures. The load of the processors does not count.
 
             It migrates one VM or group at a time, and stops at the first failure. The pool goes on if this \
             command is interrupted; 'holdfast vm migrate --cancel' ends it. \
@@ -22,7 +23,8 @@ struct PoolRebalance: RequestCommand {
     )
 
     @Flag(help: "Show the migrations, and change nothing.") var dryRun = false
-    @Flag(help: "Only mend rules and the room for failures; do not even out memory.") var mendOnly = false
+    @Flag(help: "Only repair rules and the capacity for failures; do not even out memory.") var repairOnly =
+        false
     @OptionGroup var asker: Operator
     @OptionGroup var waiting: Waiting
     @OptionGroup var connection: Connection
@@ -39,13 +41,13 @@ struct PoolRebalance: RequestCommand {
         }
         let plan = try PoolQuestion(report.pool).rebalancing(
             failures: report.failuresToTolerateNow ?? 0,
-            evensOut: !mendOnly
+            evensOut: !repairOnly
         )
         try output.show(plan) { ink in
             let moves = plan.moves.map {
                 "\(ink.strong($0.vms.joined(separator: ", "))) to \($0.host): \($0.reason)"
             }
-            let lines = moves + plan.remaining.map { ink.warning("! ") + "no migration mends this: \($0)" }
+            let lines = moves + plan.remaining.map { ink.warning("! ") + "no migration repairs this: \($0)" }
             return lines.isEmpty ? "nothing needs to move" : lines.joined(separator: "\n")
         }
         var steps: [any Request] = []

@@ -65,7 +65,7 @@ struct PoolStatusText {
         {
             lines.append("one host alone can run all protected VMs")
         } else if let breach = report.answer.breach {
-            lines.append("what breaks it \(breach.occasion): \(breach.sentence)")
+            lines.append("what breaks it \(breach.occasion): \(breach.message)")
             lines += breach.remedies.map { "what would help: \($0)" }
         }
         if let room = report.room {

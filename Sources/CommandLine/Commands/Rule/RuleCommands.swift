@@ -19,7 +19,7 @@ struct RuleAdd: RequestCommand {
             tolerate fewer failures. The pool never breaks a required rule, even if a VM stays down.
 
             Rules apply when a VM starts or migrates. A new rule moves nothing, unless it has --failback. \
-            'holdfast pool rebalance' mends the others. Rules that contradict each other are refused.
+            'holdfast pool rebalance' repairs the others. Rules that contradict each other are refused.
 
             EXAMPLES:
               holdfast rule add dns ns1 ns2 --apart --required
@@ -42,7 +42,7 @@ struct RuleAdd: RequestCommand {
     )
     var hosts: String?
     @Flag(help: "A VM stays down rather than break the rule.") var required = false
-    @Flag(help: "Migrate VMs to mend the rule as soon as possible, such as when a host returns.")
+    @Flag(help: "Migrate VMs to repair the rule as soon as possible, such as when a host returns.")
     var failback = false
     @Flag(help: "Replace the rule of this name.") var replace = false
     @OptionGroup var asker: Operator
@@ -102,7 +102,8 @@ struct RuleAdd: RequestCommand {
         var status = try submit(change)
         if status.state == .accepted {
             let list = try connection.ask(.manager, RuleListCommand())
-            let next = failback ? "the pool mends that when it can" : "'holdfast pool rebalance' mends that"
+            let next =
+                failback ? "the pool repairs that when it can" : "'holdfast pool rebalance' repairs that"
             status.message =
                 "added" + (list.broken.first { $0.name == name }.map { "; \($0.text); \(next)" } ?? "")
         }

@@ -3,16 +3,16 @@ import LinuxPlatform
 import ManagerAPI
 import Mounts
 
-/// Tries, from this host, the folders and addresses that new settings name.
+/// Tries, from this host, the directories and addresses that new settings name.
 enum SettingChecks {
     private static let ports: [String: UInt16] = ["http": 80, "https": 443, "smtp": 25, "smtps": 465]
 
-    /// Throws for a folder that cannot serve.
+    /// Throws for a directory that cannot serve.
     ///
     /// A server may be down just now, so that is only a warning.
     static func check(_ texts: [String: String], _ output: Output) throws(CommandFailure) {
         for (key, text) in texts.sorted(by: { $0.key < $1.key }) where !text.isEmpty {
-            if key == "guest-state-directory" { try check(folder: text, of: key, output) }
+            if key == "guest-state-directory" { try check(directory: text, of: key, output) }
             if key == "ready", case .program(let path) = ReadinessCheck(text),
                 !OwnProcess.mayExecute(path)
             {
@@ -30,17 +30,17 @@ enum SettingChecks {
         }
     }
 
-    private static func check(folder: String, of key: String, _ output: Output) throws(CommandFailure) {
-        guard (try? FileStatus.of(folder))?.kind == .directory else {
+    private static func check(directory: String, of key: String, _ output: Output) throws(CommandFailure) {
+        guard (try? FileStatus.of(directory))?.kind == .directory else {
             throw CommandFailure(
                 .missing,
-                "\(key): this host has no folder \(folder); nothing was changed. Make it on shared storage first"
+                "\(key): this host has no directory \(directory); nothing was changed. Make it on shared storage first"
             )
         }
-        let path = Folder.resolved(folder)
+        let path = Directory.resolved(directory)
         guard (try? MountTable())?.mount(holding: path)?.isLocal == true else { return }
         output.printStep(
-            "warning: \(key): \(folder) is on a local file system; that works only if this host exports it"
+            "warning: \(key): \(directory) is on a local file system; that works only if this host exports it"
         )
     }
 }

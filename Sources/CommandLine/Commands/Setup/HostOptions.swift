@@ -27,8 +27,8 @@ struct HostOptions: ParsableArguments {
 
     @OptionGroup var transport: TransportAccess
 
-    /// The folder of the configuration file.
-    var folder: String {
+    /// The directory of the configuration file.
+    var directory: String {
         config.split(separator: "/", omittingEmptySubsequences: false).dropLast().joined(separator: "/")
     }
 
@@ -48,7 +48,7 @@ struct HostOptions: ParsableArguments {
         }
         let hasSlices = SmallFile.exists("/sys/fs/cgroup/cgroup.controllers")
         let texts = [
-            "host.name": name, "pool.host-key-file": folder + "/host.key", "manager.migration-uri": "ssh",
+            "host.name": name, "pool.host-key-file": directory + "/host.key", "manager.migration-uri": "ssh",
             source.address.path == nil ? "statefile.url" : "statefile.path": "\(source)",
             "statefile.chap-file": source.chapFile, "statefile.initiator-name": source.initiatorName,
             "fencing.watchdog": watchdog, "fencing.guest-cgroup": hasSlices ? HostOptions.guestSlice : nil,

@@ -51,7 +51,7 @@ struct HostSetup {
                     + " statefile is lost, run 'holdfast pool recover'"
             )
         }
-        let existing = sequence(first: options.folder) { path in
+        let existing = sequence(first: options.directory) { path in
             path.lastIndex(of: "/").map { String(path[..<$0]) }
         }
         guard
@@ -59,7 +59,7 @@ struct HostSetup {
         else {
             throw CommandFailure(
                 .forbidden,
-                "\(options.folder) cannot be written; run this command with sudo"
+                "\(options.directory) cannot be written; run this command with sudo"
             )
         }
         if let refusal = libvirtVersion.flatMap(LibvirtDaemon.refusal) {
@@ -133,7 +133,7 @@ struct HostSetup {
     mutating func fit(into pool: PoolConfiguration) throws(CommandFailure) -> DaemonSettings {
         let wanted = try HostSetup.read(tree, options, pool)
         let isNamed = tree.flat["fencing.watchdog"] != nil || wanted.fencing.watchdog != "/dev/watchdog"
-        let numbered = ((try? Folder.names(in: "/dev")) ?? []).filter { $0.hasPrefix("watchdog") }.map {
+        let numbered = ((try? Directory.names(in: "/dev")) ?? []).filter { $0.hasPrefix("watchdog") }.map {
             "/dev/" + $0
         }
         let devices = isNamed || numbered.isEmpty ? [wanted.fencing.watchdog] : numbered.sorted()
@@ -145,10 +145,11 @@ struct HostSetup {
             let steps =
                 (isLoaded ? [] : ["run 'modprobe softdog'"])
                 + (wanted.fencing.allowSoftdog ? [] : ["pass --allow-softdog"])
-            let trial = steps.isEmpty ? "" : ". Only for a trial: " + steps.joined(separator: ", and ")
+            let testFailover =
+                steps.isEmpty ? "" : ". Only for a test failover: " + steps.joined(separator: ", and ")
             throw CommandFailure(
                 .refused,
-                "this host has no watchdog that can be used, so nothing was changed: \(reasons)\(trial)"
+                "this host has no watchdog that can be used, so nothing was changed: \(reasons)\(testFailover)"
             )
         }
         tree.set("fencing.watchdog", toText: device)
@@ -173,7 +174,7 @@ struct HostSetup {
                 "  watchdog   \(device)\(WatchdogSysfs(device).identity.map { " (\($0))" } ?? "")",
                 "  VMs        \(settings.manager.memoryMiB) MiB of memory",
                 "  timing     \(settings.timing.words): VMs restart about \(waits[0]) after their host dies\(ungated)",
-                "  outages    \(Survival(settings, own: own).sentence)",
+                "  outages    \(Survival(settings, own: own).message)",
             ] + migration(settings) + warnings(settings, own).map { "  warning    " + $0 }
     }
 
@@ -204,12 +205,12 @@ struct HostSetup {
     /// It comes first, so that an interrupted command can be run again.
     func writeKey() throws(CommandFailure) {
         do throws(SystemError) {
-            try Folder.make(options.folder)
+            try Directory.make(options.directory)
             if SmallFile.exists(options.config) {
                 try WholeFile.write(
                     [try SmallFile.read(options.config)],
                     as: fileName + ".old",
-                    in: options.folder
+                    in: options.directory
                 )
                 try SmallFile.remove(options.config)
             }
@@ -221,7 +222,7 @@ struct HostSetup {
         try TextFile.write(HostKeys(key).text, to: settings.keyFile)
     }
 
-    private var fileName: String { String(options.config.dropFirst(options.folder.count + 1)) }
+    private var fileName: String { String(options.config.dropFirst(options.directory.count + 1)) }
 
     /// Writes the pool configuration, then the file that lets the services start.
     func writeFiles(_ pool: PoolConfiguration) throws(CommandFailure) {
@@ -236,7 +237,7 @@ struct HostSetup {
             try WholeFile.write(
                 [Array((heading + tree.toml).utf8)],
                 as: fileName,
-                in: options.folder,
+                in: options.directory,
                 permissions: 0o644
             )
         } catch {
@@ -289,7 +290,7 @@ struct HostSetup {
                     // Only an obstacle that lasts is worth telling.
                     let lasts = status.daemonAgeMilliseconds > 5000 && status.secondsToJoin == nil
                     step =
-                        (lasts ? status.statefile.error ?? status.joinObstacle?.sentence : nil)
+                        (lasts ? status.statefile.error ?? status.joinObstacle?.message : nil)
                         ?? "joining the pool"
                     done = 2
                 }

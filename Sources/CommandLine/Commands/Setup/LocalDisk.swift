@@ -18,10 +18,10 @@ enum LocalDisk {
     /// It is no refusal, because containers on one machine do share such a file.
     static func warning(for path: String) -> String? {
         let places = [path, URL(filePath: path).deletingLastPathComponent().path]
-        let real = Folder.resolved(places.first(where: SmallFile.exists) ?? path)
+        let real = Directory.resolved(places.first(where: SmallFile.exists) ?? path)
         if let status = try? FileStatus.of(path), status.kind != .regular {
             let link = "/sys/dev/block/\(status.device.major):\(status.device.minor)"
-            guard isAttachedLocally(Folder.resolved(link)) else { return nil }
+            guard isAttachedLocally(Directory.resolved(link)) else { return nil }
             return
                 "Warning: \(path) is a local disk. Other hosts cannot use it. Name a disk that all hosts share."
         }

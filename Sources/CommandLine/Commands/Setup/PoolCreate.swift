@@ -76,7 +76,11 @@ struct PoolCreate: ParsableCommand {
             try statefile
             ?? confirmation.answer("Where is the statefile (\(StatefileAddress.forms))?", "--statefile")
         var setup = try HostSetup(host, statefile: place)
-        let token = try NewToken(lasting: NewToken.usualLife, limit: uses.count, maker: setup.host.publicKey)
+        let token = try NewToken(
+            lasting: NewToken.usualIncarnation,
+            limit: uses.count,
+            maker: setup.host.publicKey
+        )
         var pool = PoolConfiguration(
             id: UInt32.random(in: 1 ... .max),
             settings: try poolSettings(of: setup.host.name),
@@ -98,7 +102,7 @@ struct PoolCreate: ParsableCommand {
         let effect = "\nThe watchdog will be armed: it resets this host if Holdfast stops working."
         try confirmation.ask(proposal + (disarmed ? "" : effect))
         var progress = ProgressBar(output)
-        let room: RecordRoom
+        let room: RecordCapacity
         do {
             room = try format(settings.statefile.source, for: &pool)
         } catch let error as StatefileError {
@@ -141,7 +145,8 @@ struct PoolCreate: ParsableCommand {
     }
 
     /// Formats the statefile with the first view; this settles the room for hosts.
-    private func format(_ source: StatefileSource, for pool: inout PoolConfiguration) throws -> RecordRoom {
+    private func format(_ source: StatefileSource, for pool: inout PoolConfiguration) throws -> RecordCapacity
+    {
         guard let keys = KeySet(pool.keys).map({ LiveValue($0) }) else {
             preconditionFailure("a random key is valid")
         }
@@ -167,7 +172,7 @@ struct PoolCreate: ParsableCommand {
         plan.firstView = .first(configuration: pool.id, vacant: pool.vacant)
         let header = try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)
         device.close()
-        return RecordRoom(
+        return RecordCapacity(
             vmCount: 0,
             usedBytes: 0,
             areaBytes: header.geometry.poolPageCount * RecordHead.pageBytes

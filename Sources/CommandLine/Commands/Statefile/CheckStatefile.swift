@@ -67,7 +67,7 @@ struct CheckStatefile: ParsableCommand {
 
     struct Finding: Codable {
         let isFatal: Bool
-        let sentence: String
+        let message: String
     }
 
     func validate() throws {
@@ -103,11 +103,11 @@ struct CheckStatefile: ParsableCommand {
                 hostCount: members > 0 ? members : dump.hosts.count
             )
         }
-        var findings = report.problems.map { Finding(isFatal: $0.isFatal, sentence: "\($0)") }
-        if let cover, !cover.isEnough { findings.append(Finding(isFatal: false, sentence: "\(cover)")) }
+        var findings = report.problems.map { Finding(isFatal: $0.isFatal, message: "\($0)") }
+        if let cover, !cover.isEnough { findings.append(Finding(isFatal: false, message: "\(cover)")) }
         // Skip the Ceph check under XAPI, which chooses its statefile itself and has no rados://.
         if settings?.xapi == nil, let obstacle = source.cephObstacle {
-            findings.append(Finding(isFatal: true, sentence: obstacle))
+            findings.append(Finding(isFatal: true, message: obstacle))
         }
         let result = Result(
             path: "\(source)",
@@ -158,16 +158,16 @@ struct WritePermit: ~Copyable {
             lock = nil
             return
         }
-        var lives = StaleWriteGuard(
+        var incarnations = StaleWriteGuard(
             lockPath: settings.paths.runDirectory + "/holdfastd.lock",
             lateWriteWait: .zero
         )
-        let isAlone = lives.isAlone(now: BootClock().now())
+        let isAlone = incarnations.isAlone(now: BootClock().now())
         hostName = isAlone ? settings.host.name : nil
         refusal =
             isAlone
             ? nil : "holdfastd runs on this host, or its lock cannot be taken; stop it to measure writes"
-        lock = isAlone ? consume lives : nil
+        lock = isAlone ? consume incarnations : nil
     }
 }
 

@@ -70,7 +70,7 @@ struct FormatTarget {
                         + " command that it prints. Otherwise name another place"
                 )
             }
-            try confirmation.ask("\(path) is \(name). Its liveset, VMs and ledger will be gone.")
+            try confirmation.ask("\(path) is \(name). Its liveset, VMs and history will be gone.")
         case .unfinishedFormat:
             try confirmation.ask("\(path) is a statefile whose format was interrupted.")
         case .damaged(let cause):

@@ -155,7 +155,7 @@ struct Recovering: ~Copyable {
         guard StatefileGeometry.room(deviceBytes: bytes) ?? 0 >= pool.room else {
             throw CommandFailure(
                 .notWritten,
-                "\(target) has \(bytes >> 10) KiB, too little for a room of \(pool.room) hosts;"
+                "\(target) has \(bytes >> 10) KiB, too little for \(pool.room) hosts;"
                     + " nothing was changed. A statefile needs 3 MiB for 4 hosts, 11 MiB for 16 and 50 MiB for 64"
             )
         }

@@ -8,7 +8,7 @@ struct StatefileCheckText {
 
     /// What a check found.
     func verdict(_ result: CheckStatefile.Result) -> String {
-        let lines = result.findings.map { ($0.isFatal ? ink.bad("! ") : ink.warning("~ ")) + $0.sentence }
+        let lines = result.findings.map { ($0.isFatal ? ink.bad("! ") : ink.warning("~ ")) + $0.message }
         let head = lines.isEmpty ? ink.good("\(result.path): no problems found") : result.path + ":"
         let stall = result.coveredStall.map { ["  " + $0] } ?? []
         return ([head] + lines + [summary] + stall + speed(result)).joined(separator: "\n")

@@ -94,7 +94,7 @@ extension StatefileDump {
             "ballotInstance": slot.ballotInstance.rawValue,
             "netOK": slot.netOK,
             "hold": slot.hold,
-            "quarantineOver": slot.quarantineOver,
+            "lateWriteWaitOver": slot.lateWriteWaitOver,
             "hasGuests": slot.hasGuests,
             "weight": slot.weight,
             "recentRemovals": slot.recentRemovals,
@@ -104,7 +104,7 @@ extension StatefileDump {
             "vouches": vouches,
             "asksOut": asksOut,
             "promiseAgesSeconds": promiseAges,
-            "lastWords": slot.lastWords.text,
+            "fenceReason": slot.fenceReason.text,
         ])
     }
 

@@ -99,7 +99,7 @@ struct StatefileReplacement: ParsableArguments {
             // Ignore a failed call; the daemon restarts during this wait.
             guard let status = try? connection.ask(.daemon, StatusCommand()) else { continue }
             obstacle =
-                status.statefile.error ?? status.joinObstacle?.sentence
+                status.statefile.error ?? status.joinObstacle?.message
                 ?? "the pool is \(status.poolState.rawValue)"
             guard
                 let recovery = (try? connection.ask(.daemon, ConfigurationCommand()))?.configuration.recovery,

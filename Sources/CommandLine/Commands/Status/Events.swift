@@ -99,15 +99,15 @@ enum EventLevelOption: String, CaseIterable, Comparable, ExpressibleByArgument {
 /// An event as a line of text.
 enum EventText {
     static func line(_ event: EventReport, _ ink: Ink) -> String {
-        let sentence =
+        let message =
             switch EventLevelOption(rawValue: event.level) {
-            case .debug, .info: ink.faint(event.sentence)
-            case .notice: event.sentence
-            case .warning: ink.warning(event.sentence)
-            case .error, .critical, nil: ink.bad(event.sentence)
+            case .debug, .info: ink.faint(event.message)
+            case .notice: event.message
+            case .warning: ink.warning(event.message)
+            case .error, .critical, nil: ink.bad(event.message)
             }
         let time = ink.faint(TimeText.instant(wallMilliseconds: event.wallMilliseconds))
         let level = event.level + String(repeating: " ", count: max(0, 8 - event.level.count))
-        return "\(time)  \(level)  \(sentence)"
+        return "\(time)  \(level)  \(message)"
     }
 }

@@ -34,30 +34,31 @@ struct History: ParsableCommand {
 
     func run() throws {
         let now = WallClock.secondsSince1970
-        var command = LedgerCommand()
+        var command = HistoryCommand()
         (command.vm, command.sinceWallSeconds) = (name, try SinceOption.seconds(since, now: now))
-        var ledger = try connection.ask(.manager, command)
-        if let name, ledger.recordedSince?.isEmpty != false, ledger.outages.isEmpty, ledger.entries.isEmpty {
-            if !ledger.hosts.contains(name), !ledger.failures.contains(where: { $0.host == name }) {
+        var history = try connection.ask(.manager, command)
+        if let name, history.recordedSince?.isEmpty != false, history.outages.isEmpty, history.entries.isEmpty
+        {
+            if !history.hosts.contains(name), !history.failures.contains(where: { $0.host == name }) {
                 _ = try connection.ask(.manager, VMWhyCommand(vm: name))
             }
             command.vm = nil
-            ledger = try connection.ask(.manager, command).about(host: name)
+            history = try connection.ask(.manager, command).about(host: name)
         } else if name != nil {
-            let numbers = ledger.outages.map(\.failure)
-            ledger.failures.removeAll { !numbers.contains($0.number) }
+            let numbers = history.outages.map(\.failure)
+            history.failures.removeAll { !numbers.contains($0.number) }
         }
-        var report = HistoryReport(ledger, since: command.sinceWallSeconds ?? 0, now: now)
+        var report = HistoryReport(history, since: command.sinceWallSeconds ?? 0, now: now)
         if name == nil, let pool = try? connection.ask(.daemon, ConfigurationCommand()).configuration {
             report.add(pool.history.map { HistoryReport.Change($0, in: pool) })
         }
-        if steps { report.steps = ledger.entries }
+        if steps { report.steps = history.entries }
         connection.printBlindness(output)
         let conditions = (try? connection.ask(.manager, ConditionsCommand()))?.conditions ?? []
         for condition in conditions where condition.code == .vmsUnknown {
             output.printStep(condition.message())
         }
-        try output.show(report) { report.text($0, hosts: ledger.hosts) }
+        try output.show(report) { report.text($0, hosts: history.hosts) }
     }
 }
 
@@ -88,16 +89,16 @@ struct HistoryReport: Codable, Equatable {
         var nextHost: String?
         var began: TimeRange
         var ended: TimeRange?
-        var beganWords: String
-        var lengthWords: String
+        var beganText: String
+        var lengthText: String
         var story: String
 
         init(_ own: VMOutage, _ failures: [HostFailure], now: Int64) {
             hostCause = failures.first { $0.number == own.failure }?.cause
             (number, vm, cause, host, nextHost) = (own.number, own.vm, own.cause, own.host, own.nextHost)
             (began, ended, story) = (own.began, own.ended, own.story(failures))
-            beganWords = HistoryReport.time(own.began)
-            lengthWords = HistoryReport.length(own.seconds(now: now)) + (own.ended == nil ? " so far" : "")
+            beganText = HistoryReport.time(own.began)
+            lengthText = HistoryReport.length(own.seconds(now: now)) + (own.ended == nil ? " so far" : "")
         }
     }
 
@@ -115,16 +116,16 @@ struct HistoryReport: Codable, Equatable {
     var vms: [Availability]
     var changes: [Change]
     /// Only with `--steps`.
-    var steps: [LedgerEntry]?
+    var steps: [HistoryEntry]?
 
-    init(_ ledger: LedgerReport, since: Int64, now: Int64) {
+    init(_ history: PoolHistoryReport, since: Int64, now: Int64) {
         (self.since, self.now) = (since, now)
-        let all = ledger.outages.filter { $0.ended?.latest ?? now >= since }
+        let all = history.outages.filter { $0.ended?.latest ?? now >= since }
             .sorted { ($0.began.earliest, $0.vm) < ($1.began.earliest, $1.vm) }
-        outages = all.map { Outage($0, ledger.failures, now: now) }
-        failures = ledger.failures.filter { $0.backAt ?? now >= since }
+        outages = all.map { Outage($0, history.failures, now: now) }
+        failures = history.failures.filter { $0.backAt ?? now >= since }
         let byVM = Dictionary(grouping: all, by: \.vm)
-        vms = (ledger.recordedSince ?? [:]).sorted(by: <).map { vm, recorded in
+        vms = (history.recordedSince ?? [:]).sorted(by: <).map { vm, recorded in
             let lengths = (byVM[vm] ?? []).map { $0.seconds(since: max(since, recorded), now: now) }
             let most = lengths.reduce(0) { $0 + $1.upperBound }
             let whole = max(now - max(since, recorded), most, 1)
@@ -139,7 +140,7 @@ struct HistoryReport: Codable, Equatable {
         }
         changes = []
         add(
-            ledger.entries.filter { $0.kind == .request }.map {
+            history.entries.filter { $0.kind == .request }.map {
                 Change(wallSeconds: $0.wallSeconds, vm: $0.vm == "(pool)" ? nil : $0.vm, text: $0.text)
             }
         )
@@ -158,7 +159,7 @@ struct HistoryReport: Codable, Equatable {
         )
         for outage in outages {
             list.add(
-                [outage.beganWords, outage.vm, outage.lengthWords, outage.story].map { TextTable.Cell($0) }
+                [outage.beganText, outage.vm, outage.lengthText, outage.story].map { TextTable.Cell($0) }
             )
         }
         for own in vms {
@@ -171,7 +172,7 @@ struct HistoryReport: Codable, Equatable {
         let changed = changes.map {
             "\(ink.faint(TimeText.second($0.wallSeconds)))  \($0.vm.map { $0 + ": " } ?? "")\($0.text)"
         }
-        let lines = steps?.flatMap { LedgerText.lines($0, hosts: hosts, ink) } ?? changed
+        let lines = steps?.flatMap { HistoryText.lines($0, hosts: hosts, ink) } ?? changed
         let parts: [String?] = [
             outages.isEmpty ? "No outage is on record since \(TimeText.minute(since))." : list.text(ink),
             failures.isEmpty
@@ -233,13 +234,13 @@ extension VMOutage {
 }
 
 extension HostFailure {
-    /// When and why the host failed, and for how long, without the figures in its last words.
+    /// When and why the host failed, and for how long, without the figures in its fence reason.
     var story: String {
         let away = backAt.map {
             "it was back after \(HistoryReport.length(max(0, $0 - began.latest)...max(0, $0 - began.earliest)))"
         }
-        let words = lastWords.map {
-            "; its last words: \"\(PlainWords.printable(String($0.prefix { $0 != ";" && $0 != "(" })).trimmingSpace)\""
+        let words = fenceReason.map {
+            "; fence reason: \"\(PlainWords.printable(String($0.prefix { $0 != ";" && $0 != "(" })).trimmingSpace)\""
         }
         return
             "\(HistoryReport.time(began))  \(host) failed, because it \(cause.words);"
@@ -256,9 +257,9 @@ extension String {
     fileprivate var trimmingSpace: Substring { dropLast(hasSuffix(" ") ? 1 : 0) }
 }
 
-extension LedgerReport {
+extension PoolHistoryReport {
     /// Only the failures of a host, the outages on it, and the lines that name it.
-    fileprivate func about(host: String) -> LedgerReport {
+    fileprivate func about(host: String) -> PoolHistoryReport {
         var own = self
         let row = hosts.firstIndex(of: host) ?? -1
         own.recordedSince = nil
@@ -271,15 +272,15 @@ extension LedgerReport {
     }
 }
 
-/// A line of the ledger as text, with the proofs behind it below.
-enum LedgerText {
-    static func lines(_ entry: LedgerEntry, hosts: [String], _ ink: Ink) -> [String] {
+/// A line of the history as text, with the proofs behind it below.
+enum HistoryText {
+    static func lines(_ entry: HistoryEntry, hosts: [String], _ ink: Ink) -> [String] {
         let host = entry.host.flatMap { hosts.indices.contains($0) ? hosts[$0] : nil }
         let time = ink.faint(TimeText.second(entry.wallSeconds))
         let place = host.map { " on \($0)" } ?? ""
         let head = "\(time)  \(ink.strong(entry.vm)) \(entry.kind.rawValue)\(place): \(entry.text)"
-        let proofs = entry.proofs.map(\.sentence)
-        let times = entry.failover.map { ["    \($0.sentence)"] } ?? []
+        let proofs = entry.proofs.map(\.message)
+        let times = entry.failover.map { ["    \($0.message)"] } ?? []
         return [head] + proofs.map { "    proof: \($0)" } + times
     }
 }

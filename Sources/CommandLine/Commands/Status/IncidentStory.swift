@@ -56,7 +56,7 @@ struct IncidentStory {
             series.first?.began ?? 0,
             pool.events.last { $0.name == "storage-lost" }?.wallMilliseconds ?? 0
         )
-        if let own = pool.ledger?.outages.last(where: {
+        if let own = pool.history?.outages.last(where: {
             [.crashed, .hung, .diskError, .diskLost].contains($0.cause)
         }),
             own.began.earliest * 1000 > max(latest, series.first?.ended ?? 0)
@@ -64,7 +64,7 @@ struct IncidentStory {
             let length = own.ended.map { _ in " for \(HistoryReport.length(own.seconds(now: 0)))" } ?? ""
             return
                 "\(own.vm) was down\(length), beginning \(time(own.began)):"
-                + " \(own.story(pool.ledger?.failures ?? []))."
+                + " \(own.story(pool.history?.failures ?? []))."
         }
         if let text = isolation(after: series) { return text }
         if let lost = pool.events.last(where: { $0.name == "storage-lost" }),
@@ -77,19 +77,19 @@ struct IncidentStory {
                 + (back.map { " After \(span($0.wallMilliseconds - lost.wallMilliseconds)) it was back." }
                     ?? "")
         }
-        var sentences = series.reversed().prefix(Self.hostLimit).flatMap { [end(of: $0)] + outcomes(of: $0) }
+        var messages = series.reversed().prefix(Self.hostLimit).flatMap { [end(of: $0)] + outcomes(of: $0) }
         if series.count > Self.hostLimit {
-            sentences.append("\(series.count - Self.hostLimit) more failed; see 'holdfast history'.")
+            messages.append("\(series.count - Self.hostLimit) more failed; see 'holdfast history'.")
         }
-        // Use the boot's event: a host does not see its own loss, and the ledger has it only if it ran VMs.
-        if let back = pool.events.last(where: { $0.name == "former-life" }),
+        // Use the boot's event: a host does not see its own loss, and the history has it only if it ran VMs.
+        if let back = pool.events.last(where: { $0.name == "former-incarnation" }),
             back.wallMilliseconds > series.first?.began ?? 0
         {
-            sentences.append(
+            messages.append(
                 "\(report.host) came back from its latest failure \(time(back.wallMilliseconds))."
             )
         }
-        return sentences.isEmpty ? nil : sentences.joined(separator: " ")
+        return messages.isEmpty ? nil : messages.joined(separator: " ")
     }
 
     /// This host's last time behind its gate, unless something has failed since.
@@ -120,8 +120,8 @@ struct IncidentStory {
             losses[index].hasStayedUp = seen.hasStayedUp
             if losses[index].recorded == nil {
                 losses[index].recorded =
-                    pool.ledger?.failures.last {
-                        $0.host == name(seen.index) && $0.life == seen.number
+                    pool.history?.failures.last {
+                        $0.host == name(seen.index) && $0.incarnation == seen.number
                     }?.began
             }
             // Date the silence only if there was one; a host that was fenced or rebooted quickly had none.
@@ -139,13 +139,13 @@ struct IncidentStory {
     }
 
     private var recorded: [Loss] {
-        let outages = (pool.ledger?.outages ?? []).filter { $0.cause == .hostFailed || $0.failure != nil }
+        let outages = (pool.history?.outages ?? []).filter { $0.cause == .hostFailed || $0.failure != nil }
         return Dictionary(grouping: outages) { "\($0.host) \($0.hostOffAt ?? $0.began.earliest)" }.values.map
         { same in
             Loss(
                 row: report.hosts.first { $0.name == same[0].host }?.index ?? -1,
                 offAt: same[0].hostOffAt.map { $0 * 1000 },
-                cause: pool.ledger?.failures.first { $0.number == same[0].failure }?.cause ?? .silent,
+                cause: pool.history?.failures.first { $0.number == same[0].failure }?.cause ?? .silent,
                 outages: same,
                 recorded: same[0].began
             )

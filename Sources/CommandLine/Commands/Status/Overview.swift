@@ -44,7 +44,7 @@ struct Overview: Codable, Equatable {
         if !pool.managerAnswers {
             pool = PoolPicture(
                 managerAnswers: false,
-                ledger: pool.ledger,
+                history: pool.history,
                 events: pool.events,
                 losses: pool.losses
             )

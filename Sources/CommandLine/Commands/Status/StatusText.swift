@@ -52,7 +52,7 @@ struct StatusText {
         case .storage: return ink.good("by own statefile rounds, \(left) left")
         case .vouched: return ink.warning("by the vouches of peers (own storage is lost), \(left) left")
         case .allLost: return ink.warning("because every member lost its storage, \(left) left")
-        case .majority: return ink.bad(report.lease.majoritySentence ?? "in a majority, \(left) left")
+        case .majority: return ink.bad(report.lease.majorityMessage ?? "in a majority, \(left) left")
         }
     }
 
@@ -132,7 +132,8 @@ struct StatusText {
 
     private var hosts: String {
         var table = TextTable([
-            "HOST", "LIVESET", "PHASE", "LIFE", "VIEW", "HEARTBEAT", "SLOT", "STORAGE", "LINKS", "GUESTS",
+            "HOST", "LIVESET", "PHASE", "INCARNATION", "VIEW", "HEARTBEAT", "SLOT", "STORAGE", "LINKS",
+            "GUESTS",
         ])
         for host in report.hosts { table.add(row(of: host)) }
         return table.text(ink, indent: "  ")

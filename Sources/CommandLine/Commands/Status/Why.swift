@@ -23,7 +23,7 @@ struct Why: ParsableCommand {
 
     @Flag(
         name: .shortAndLong,
-        help: "Add the evidence: the protocol's rules and figures, the ledger and the events."
+        help: "Add the evidence: the protocol's rules and figures, the history and the events."
     )
     var verbose = false
 

@@ -6,7 +6,7 @@ import ManagerAPI
 struct WhyHost {
     let report: StatusReport
     let host: HostReport
-    /// Whether to add the protocol's terms, the ledger and the events.
+    /// Whether to add the protocol's terms, the history and the events.
     let isVerbose: Bool
     /// Under XAPI: the names to show in place of UUIDs.
     var labels: [String: String] = [:]
@@ -20,7 +20,7 @@ struct WhyHost {
         let vms: HostWhyReport?
         let managerError: String?
         /// The text's sentences about the host, the most important first.
-        var sentences: [String] = []
+        var messages: [String] = []
     }
 
     /// Fetches the events and prints the explanation.
@@ -37,7 +37,7 @@ struct WhyHost {
             // The daemon's report is useful even without the manager's.
             failure = error.message
         }
-        if !host.isOwn, report.blindness != nil { vms?.sentences = [] }
+        if !host.isOwn, report.blindness != nil { vms?.messages = [] }
         var explanation = Explanation(
             host: host,
             joinObstacle: host.isOwn ? report.joinObstacle : nil,
@@ -46,10 +46,10 @@ struct WhyHost {
             vms: vms,
             managerError: failure
         )
-        let sentences =
-            [standing] + reasons + [advice] + (vms?.sentences ?? [])
+        let messages =
+            [standing] + reasons + [advice] + (vms?.messages ?? [])
             + (vms?.failures.suffix(5).map(\.story) ?? [])
-        explanation.sentences = sentences.map { String($0.drop(while: \.isWhitespace)) }.filter {
+        explanation.messages = messages.map { String($0.drop(while: \.isWhitespace)) }.filter {
             !$0.isEmpty
         }
         try output.show(explanation) { ink in
@@ -71,7 +71,7 @@ struct WhyHost {
     private func isAboutHost(_ event: EventReport) -> Bool {
         if let peer = event.fields["PEER"] { return peer == host.name }
         if host.isOwn { return true }
-        let words = event.sentence.split { !($0.isLetter || $0.isNumber || "-_.".contains($0)) }
+        let words = event.message.split { !($0.isLetter || $0.isNumber || "-_.".contains($0)) }
         return (EventLevelOption(rawValue: event.level) ?? .critical) >= .notice
             && words.contains { $0 == host.name }
     }
@@ -96,7 +96,7 @@ struct WhyHost {
             guard let line = explanation.managerError?.split(separator: "\n").first else { return [] }
             return ["", ink.warning("Its VMs are not known: ") + line]
         }
-        var lines = found.sentences.map { "  " + $0 }
+        var lines = found.messages.map { "  " + $0 }
         lines += found.vms.map {
             "  VM \($0.name): \($0.state)" + ($0.note.isEmpty ? "" : ", \($0.note)")
         }
@@ -104,10 +104,10 @@ struct WhyHost {
             lines += ["", ink.faint("Its last failures; 'holdfast history \(host.name)' has all:")]
             lines += found.failures.suffix(5).map { "  " + $0.story }
         }
-        if isVerbose, !found.ledger.isEmpty {
-            lines += ["", ink.faint("The ledger, oldest first:")]
+        if isVerbose, !found.history.isEmpty {
+            lines += ["", ink.faint("The history, oldest first:")]
             let names = report.hosts.map(\.name)
-            lines += found.ledger.flatMap { LedgerText.lines($0, hosts: names, ink) }.map { "  " + $0 }
+            lines += found.history.flatMap { HistoryText.lines($0, hosts: names, ink) }.map { "  " + $0 }
         }
         return lines
     }
@@ -128,12 +128,12 @@ struct WhyHost {
             return "\(host.name) has never been a member of the pool."
         case .absent, .removed:
             let view = host.removedIn.map { "view \($0)" } ?? "an earlier view"
-            let reason = host.removedFor.map(WhyHost.sentence) ?? "for a reason that is not on record"
+            let reason = host.removedFor.map(WhyHost.message) ?? "for a reason that is not on record"
             return shown("\(host.name) was left out \(isVerbose ? "by \(view)" : "of the pool") \(reason).")
         }
     }
 
-    private static func sentence(_ reason: RemovalWord) -> String {
+    private static func message(_ reason: RemovalWord) -> String {
         switch reason {
         case .silent: "because nobody heard it, and it stopped writing to the statefile [FAULT-1]"
         case .partitioned: "because it was on the wrong side of a network partition [FAULT-2]"
@@ -197,7 +197,7 @@ struct WhyHost {
         if host.phase != .empty, host.isOwn || report.readsSlot(of: host) {
             lines.append("  It reports: \(host.phase.rawValue), \(saying.joined(separator: ", ")).")
         }
-        if host.isOwn, let obstacle = report.joinObstacle { lines.append("  It waits: \(obstacle.sentence)") }
+        if host.isOwn, let obstacle = report.joinObstacle { lines.append("  It waits: \(obstacle.message)") }
         return lines
     }
 
@@ -218,25 +218,25 @@ struct WhyHost {
 
     private var history: [String] {
         var lines: [String] = []
-        if report.isHeldOut(host) {
+        if report.isQuarantined(host) {
             lines.append(
-                "  It is on again. \(Condition(.hostHeldOut, .host(host.name)).alertText)"
+                "  It is on again. \(Condition(.hostQuarantined, .host(host.name)).alertText)"
             )
         }
         if let fence = host.lastFence {
-            lines.append("  Its last self-fence: \(WhyHost.sentence(fence)).")
+            lines.append("  Its last self-fence: \(WhyHost.message(fence)).")
         }
         if host.recentRemovals > 0 {
             lines.append("  Failures within the last hour: \(host.recentRemovals).")
         }
         if host.selfFences > 0 { lines.append("  Self-fences in a row: \(host.selfFences).") }
-        if isVerbose || report.isUnderXAPI == true, !host.lastWords.isEmpty {
-            lines.append("  Its last words: \"\(host.lastWords)\"")
+        if isVerbose || report.isUnderXAPI == true, !host.fenceReason.isEmpty {
+            lines.append("  Its fence reason: \"\(host.fenceReason)\"")
         }
         return lines
     }
 
-    private static func sentence(_ fence: SelfFenceWord) -> String {
+    private static func message(_ fence: SelfFenceWord) -> String {
         switch fence {
         case .leaseExpired: "it reached neither its storage nor enough hosts"
         case .removedFromView: "the pool went on without it [VIEW-5]"

@@ -9,16 +9,16 @@ struct WhyVM {
 
     func show(_ connection: Connection, _ output: Output) throws(CommandFailure) {
         var report = try connection.ask(.manager, VMWhyCommand(vm: name))
-        report.sentences = report.sentences.map(TimeText.localized)
+        report.messages = report.messages.map(TimeText.localized)
         if let blindness = connection.blindness {
             report.standbys = []
-            report.sentences.append(blindness)
+            report.messages.append(blindness)
         }
         try output.show(report) { ink in
             guard !isVerbose else { return WhyVM.text(report, ink) }
             var short = report
             short.proofs = []
-            short.ledger = []
+            short.history = []
             return WhyVM.text(short, ink) + "\n" + ink.faint(Why.hint)
         }
     }
@@ -30,19 +30,19 @@ struct WhyVM {
         var lines = [
             ink.strong("\(vm.name) is \(vm.state.rawValue)\(place) (\(priority), order \(vm.order)).")
         ]
-        lines += report.sentences.map { "  " + $0 }
+        lines += report.messages.map { "  " + $0 }
         if let settings = vm.settings {
             lines.append("  settings: " + settings.map { "\($0)=\($1)" }.sorted().joined(separator: " "))
         }
-        lines += report.proofs.map { "  proof: \($0.sentence)" }
+        lines += report.proofs.map { "  proof: \($0.message)" }
         if let protection = vm.protection { lines += ["", verdict(protection, on: vm, ink)] }
         if !report.standbys.isEmpty {
             lines += (vm.protection == nil ? [""] : []) + [StandbyText.of(report.standbys, ink)]
         }
-        if !report.ledger.isEmpty {
+        if !report.history.isEmpty {
             lines.append("")
-            lines.append(ink.faint("The ledger, oldest first:"))
-            lines += report.ledger.flatMap { LedgerText.lines($0, hosts: [], ink) }.map { "  " + $0 }
+            lines.append(ink.faint("The history, oldest first:"))
+            lines += report.history.flatMap { HistoryText.lines($0, hosts: [], ink) }.map { "  " + $0 }
         }
         return lines.joined(separator: "\n")
     }

@@ -3,11 +3,11 @@ import Glibc
 import LinuxPlatform
 import PoolModel
 
-/// Fills the folder of a support bundle.
+/// Fills the directory of a support bundle.
 ///
 /// A source that fails or hangs is noted, and the others are gathered.
 struct Gathering {
-    let folder: String
+    let directory: String
     let redaction: Redaction
     /// One line for each file: its source and the outcome.
     private(set) var contents: [String] = []
@@ -15,8 +15,8 @@ struct Gathering {
     private static let timeout = TimeSpan.seconds(20)
     private static let limitBytes = 64 << 20
 
-    init(folder: String, redaction: Redaction) {
-        self.folder = folder
+    init(directory: String, redaction: Redaction) {
+        self.directory = directory
         self.redaction = redaction
     }
 
@@ -49,8 +49,8 @@ struct Gathering {
             return contents.append("\(name): \(source): not installed")
         }
         // Unlink the raw file at once, so that an interrupted run leaves no secret behind.
-        let raw = try Descriptor.open("\(folder)/raw", [.read, .write, .create, .exclusive])
-        try SmallFile.remove("\(folder)/raw")
+        let raw = try Descriptor.open("\(directory)/raw", [.read, .write, .create, .exclusive])
+        try SmallFile.remove("\(directory)/raw")
         let error = Self.run(path, Array(words.dropFirst()), output: raw.number, timeout: Self.timeout)
         let size = try raw.status().byteCount
         let kept = min(size, Self.limitBytes)
@@ -72,7 +72,7 @@ struct Gathering {
     mutating func keep(_ name: String, _ bytes: [UInt8], from source: String, isText: Bool = true)
         throws(SystemError)
     {
-        let file = try Descriptor.open("\(folder)/\(name)", [.write, .create, .exclusive])
+        let file = try Descriptor.open("\(directory)/\(name)", [.write, .create, .exclusive])
         try SmallFile.writeAll(isText ? redaction.clean(bytes) : bytes, to: file.number, path: name)
         contents.append("\(name): \(source)")
     }

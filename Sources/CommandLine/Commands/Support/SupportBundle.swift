@@ -32,7 +32,7 @@ struct SupportBundle: ParsableCommand {
     )
     var output: String?
 
-    @Option(help: ArgumentHelp("Write the files into this new folder, and no archive.", valueName: "dir"))
+    @Option(help: ArgumentHelp("Write the files into this new directory, and no archive.", valueName: "dir"))
     var directory: String?
 
     @Option(
@@ -108,8 +108,8 @@ struct SupportBundle: ParsableCommand {
             throw CommandFailure(.missing, "tar is not installed; install it, or use --directory")
         }
         let scratch = OwnProcess.temporaryDirectory + "/holdfast-\(UUID())"
-        try Folder.makeNew(scratch, permissions: 0o700)
-        defer { try? Folder.remove(scratch) }
+        try Directory.makeNew(scratch, permissions: 0o700)
+        defer { try? Directory.remove(scratch) }
         // An exclusive create does not follow a link that somebody has put in the archive's place.
         let archive = try Descriptor.open(path, [.write, .create, .exclusive])
         do {
@@ -128,8 +128,8 @@ struct SupportBundle: ParsableCommand {
         }
     }
 
-    private func gather(into folder: String) throws -> [String] {
-        try Folder.makeNew(folder, permissions: 0o700)
+    private func gather(into directory: String) throws -> [String] {
+        try Directory.makeNew(directory, permissions: 0o700)
         func text(_ path: String?) -> String? {
             path.flatMap { try? SmallFile.read($0, limit: 1 << 20) }.map {
                 String(decoding: $0, as: UTF8.self)
@@ -147,7 +147,7 @@ struct SupportBundle: ParsableCommand {
             redaction.learn(keyFile: key)
         }
         redaction.learn(chapFile: text(settings?.statefile.source.chapFile ?? path("chap-file")) ?? "")
-        var bundle = Gathering(folder: folder, redaction: redaction)
+        var bundle = Gathering(directory: directory, redaction: redaction)
         let source = toml == nil ? "\(tomlFile) cannot be read" : "\(tomlFile), without comments and secrets"
         try bundle.keep("holdfast.toml", Array(Redaction.configuration(toml ?? "").utf8), from: source)
         if let pool = settings?.pool {
@@ -163,7 +163,7 @@ struct SupportBundle: ParsableCommand {
         }
         let state = settings?.paths.stateDirectory ?? path("state-directory") ?? "/var/lib/holdfast"
         try bundle.command("state-directory.txt", ["ls", "-lR", "--full-time", state])
-        for name in ((try? Folder.names(in: state + "/flight")) ?? []).sorted()
+        for name in ((try? Directory.names(in: state + "/flight")) ?? []).sorted()
         where name.hasSuffix(".flight") {
             try bundle.file(name, "\(state)/flight/\(name)", isText: false)
         }

@@ -36,8 +36,8 @@ enum TimeText {
     }
 
     /// Makes each time like `2026-03-01T11:00:01Z` local; the manager does not know the reader's zone.
-    static func localized(_ sentence: String) -> String {
-        sentence.split(separator: " ", omittingEmptySubsequences: false).map { word -> String in
+    static func localized(_ message: String) -> String {
+        message.split(separator: " ", omittingEmptySubsequences: false).map { word -> String in
             let stamp = String(word.prefix(20))
             guard stamp.hasSuffix("Z"), let date = try? Date(stamp, strategy: .iso8601) else {
                 return String(word)

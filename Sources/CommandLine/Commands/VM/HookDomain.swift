@@ -72,14 +72,17 @@ struct HookDomain: Sendable {
     }
 
     /// Where this host has the file or volume with this name; nil if libvirt's files do not say.
-    static func path(of name: String, folders: [String] = ["/run/libvirt/storage", "/etc/libvirt/storage"])
+    static func path(
+        of name: String,
+        directories: [String] = ["/run/libvirt/storage", "/etc/libvirt/storage"]
+    )
         -> String?
     {
         guard name.hasPrefix(VolumePlace.prefix) else { return name.hasPrefix("/") ? name : nil }
         let parts = name.dropFirst(VolumePlace.prefix.count).split(separator: "/", maxSplits: 1)
         guard parts.count == 2 else { return nil }
-        for folder in folders {
-            guard let bytes = try? SmallFile.read("\(folder)/\(parts[0]).xml"),
+        for directory in directories {
+            guard let bytes = try? SmallFile.read("\(directory)/\(parts[0]).xml"),
                 let root = try? XMLNode(parsing: String(decoding: bytes, as: UTF8.self))
             else { continue }
             // The file of an active pool has one more element around it.

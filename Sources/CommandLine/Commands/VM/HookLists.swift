@@ -19,9 +19,9 @@ struct HookLists: Sendable {
     /// A dead server must not keep other domains from starting.
     private static let mountLimit = TimeSpan.seconds(0.5)
 
-    init(folder: String) {
+    init(directory: String) {
         func content(_ name: String) -> [UInt8] {
-            (try? SmallFile.read("\(folder)/\(name)", limit: 64 << 20)) ?? []
+            (try? SmallFile.read("\(directory)/\(name)", limit: 64 << 20)) ?? []
         }
         uuids = Set(String(decoding: content("vms"), as: UTF8.self).split(separator: "\n"))
         disks = try? JSONDecoder().decode(GuardedDisks.self, from: Data(content("disks")))
@@ -76,7 +76,7 @@ struct HookLists: Sendable {
         let looks = Looks()
         for paths in Dictionary(
             grouping: placed.compactMap(\.path),
-            by: { table?.mount(holding: $0)?.folder }
+            by: { table?.mount(holding: $0)?.directory }
         ).values {
             _ = BoundedCall.within(mountLimit) {
                 for path in paths {
@@ -98,7 +98,7 @@ struct HookLists: Sendable {
                 }
                 guard let path else {
                     // Compare by file name: this host does not know the storage pool, but may have its
-                    // folder.
+                    // directory.
                     let volume =
                         disk.key.name.hasPrefix(VolumePlace.prefix) ? disk.key.name.drop { $0 != "/" } : "//"
                     return own.file.path.hasSuffix(volume)
@@ -129,7 +129,7 @@ struct HookLists: Sendable {
     func sharedFiles(of domain: HookDomain, uuid: String, isAbandoned: Bool) -> [String] {
         let isInPool = isAbandoned || uuids.contains(uuid[...])
         let written = (domain.sources ?? []).filter { $0.use == .write || $0.isTransient && isAbandoned }
-        let paths = Set((written.compactMap(\.path) + domain.stateFiles).map(Folder.resolved)).sorted()
+        let paths = Set((written.compactMap(\.path) + domain.stateFiles).map(Directory.resolved)).sorted()
         return paths.filter { path in
             guard !path.contains("\n"), (try? FileStatus.of(path))?.kind == .regular,
                 isAbandoned || DiskFile.home(of: path)?.localDevice == nil

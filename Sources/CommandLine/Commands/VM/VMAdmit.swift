@@ -17,7 +17,7 @@ struct VMAdmit: ParsableCommand {
     @Argument(help: "The VM's UUID.") var uuid: String
     @Flag(help: "It migrates to this host.") var incoming = false
     @Flag(help: "The operator has run 'vm allow-start'.") var allowed = false
-    @Option(help: "The folder with the manager's lists.") var lists = StartHook.folder
+    @Option(help: "The directory with the manager's lists.") var lists = StartHook.directory
     @OptionGroup var connection: Connection
 
     /// Exit status 0 admits the emulator.
@@ -28,7 +28,7 @@ struct VMAdmit: ParsableCommand {
         // A manager that has said "not yet" ends the wait itself, and may be opening a mirror.
         let latest = BootClock().now() + StartHook.mirrorLimit
         let domain = HookDomain.fromStandardInput()
-        let finding = HookLists(folder: lists).finding(about: domain, uuid: uuid)
+        let finding = HookLists(directory: lists).finding(about: domain, uuid: uuid)
         let silenceEnds = finding == .unrelated ? BootClock().now() + StartHook.unrelatedLimit : deadline
         var refusal: String?
         var silence = "holdfast-manager has not decided in time; see 'holdfast status'"
@@ -91,10 +91,10 @@ struct VMSharedFiles: ParsableCommand {
 
     @Argument(help: "The domain's UUID.") var uuid: String
     @Flag(help: "The pool has given this run up, and may have restarted the VM.") var abandoned = false
-    @Option(help: "The folder with the manager's lists.") var lists = StartHook.folder
+    @Option(help: "The directory with the manager's lists.") var lists = StartHook.directory
 
     func run() {
-        let files = HookLists(folder: lists).sharedFiles(
+        let files = HookLists(directory: lists).sharedFiles(
             of: .fromStandardInput(),
             uuid: uuid,
             isAbandoned: abandoned
@@ -138,8 +138,8 @@ struct VMAllowStart: ParsableCommand {
     func run() throws {
         try confirmation.ask(Self.guarantees)
         do throws(SystemError) {
-            try Folder.make(StartHook.folder)
-            try WholeFile.write([], as: name + ".allowed", in: StartHook.folder)
+            try Directory.make(StartHook.directory)
+            try WholeFile.write([], as: name + ".allowed", in: StartHook.directory)
         } catch {
             throw CommandFailure(
                 .refused,

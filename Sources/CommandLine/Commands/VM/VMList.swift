@@ -22,7 +22,7 @@ struct VMList: ParsableCommand {
 /// The VMs as a table.
 enum VMListText {
     static func of(_ report: VMListReport, _ ink: Ink) -> String {
-        // Show the column only if libvirt has reported, because only its VMs have trials.
+        // Show the column only if libvirt has reported, because only its VMs have test failovers.
         let proved = report.outside == nil ? [] : ["PROVED"]
         var table = TextTable(
             ["VM", "STATE", "HOST", "PRIORITY", "ORDER", "DELAY", "MEMORY"] + proved + ["NOTE"]
@@ -54,7 +54,7 @@ enum VMListText {
         ]
     }
 
-    /// The other hosts that have started a stand-in, and the oldest of their times.
+    /// The other hosts that have started a test VM, and the oldest of their times.
     static func proofs(of vm: VMReport) -> String {
         let proofs = (vm.provedOn ?? [:]).filter { $0.key != vm.host }
         guard let oldest = proofs.values.min() else { return "-" }
@@ -66,7 +66,7 @@ enum VMListText {
     private static func paint(_ text: String, _ vm: VMReport, _ ink: Ink) -> String {
         switch vm.state {
         case .running: ink.good(text)
-        case .off: vm.isWantedOn ? ink.bad(text) : ink.faint(text)
+        case .off: vm.isDesiredOn ? ink.bad(text) : ink.faint(text)
         default: ink.warning(text)
         }
     }

@@ -8,7 +8,7 @@ struct VMMoveDisk: RequestCommand {
         commandName: "move-disk",
         abstract: "Move a VM's disks to shared storage, or to a mirror on two hosts.",
         discussion: """
-            The VM may run or be off. The pool first checks the room and every host's access. A running VM is \
+            The VM may run or be off. The pool first checks the free space and every host's access. A running VM is \
             paused for a moment when it switches to the copy. The old disk stays until you remove it.
 
             The move goes on if you close the terminal, and 'holdfast vm list' shows how far it is. After a \
@@ -21,12 +21,16 @@ struct VMMoveDisk: RequestCommand {
     )
 
     @Argument(help: "The VM.") var name: String
-    @Option(help: ArgumentHelp("A folder that all hosts share.", valueName: "folder"), completion: .directory)
+    @Option(
+        help: ArgumentHelp("A directory that all hosts share.", valueName: "directory"),
+        completion: .directory
+    )
     var to: String?
     @Option(
         help: ArgumentHelp("A storage pool of libvirt instead, of the type dir or netfs.", valueName: "name")
     ) var toPool: String?
-    @Flag(help: "With --to: only the VM's host has the folder, so no other host can run the VM.") var local =
+    @Flag(help: "With --to: only the VM's host has the directory, so no other host can run the VM.")
+    var local =
         false
     @Option(
         help: ArgumentHelp("Keep the disks on the VM's host and on this one, with DRBD.", valueName: "host")
@@ -66,7 +70,7 @@ struct VMMoveDisk: RequestCommand {
 
     /// Nil for --cancel.
     private func target() throws -> MoveDisksRequest.Target? {
-        if let to { return local ? .localFolder(path: to) : .folder(path: to) }
+        if let to { return local ? .localDirectory(path: to) : .directory(path: to) }
         guard let mirror, let volumeGroup else { return toPool.map(MoveDisksRequest.Target.pool) }
         _ = try connection.host(mirror)
         let networks = try connection.ask(.daemon, StatusCommand()).networks.map(\.name)

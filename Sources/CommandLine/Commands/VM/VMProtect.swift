@@ -121,7 +121,7 @@ struct VMProtect: RequestCommand {
             Each VM stays an ordinary libvirt VM, and is neither started nor stopped. The pool takes over from its \
             autostart. The command also works while high availability is off.
 
-            For a VM with UEFI or a TPM, it offers to make a folder for that state beside the VM's disk.
+            For a VM with UEFI or a TPM, it offers to make a directory for that state beside the VM's disk.
 
             It waits for the other hosts' first checks, and prints them with what stands in the way of a failover. \
             The exit status is 3 unless another host has passed all checks for each VM that runs.
@@ -207,27 +207,29 @@ struct VMProtect: RequestCommand {
         return new
     }
 
-    private func offer(stateFolder folder: String, _ outcome: inout ProtectionOutcome) {
-        let parent = Folder.resolved(URL(filePath: folder).deletingLastPathComponent().path)
+    private func offer(stateDirectory directory: String, _ outcome: inout ProtectionOutcome) {
+        let parent = Directory.resolved(URL(filePath: directory).deletingLastPathComponent().path)
         guard (try? MountTable())?.mount(holding: parent)?.isLocal == false else { return }
         let offer =
-            "To restart VMs with UEFI or a TPM elsewhere, the pool keeps copies of that state in \(folder)."
+            "To restart VMs with UEFI or a TPM elsewhere, the pool keeps copies of that state in \(directory)."
         guard (try? confirmation.ask(offer)) != nil else {
             outcome.notes.append(
-                "note: with --yes, this command makes \(folder) for UEFI variables and TPM state"
+                "note: with --yes, this command makes \(directory) for UEFI variables and TPM state"
             )
             return
         }
         do {
-            try Folder.make(folder, permissions: 0o700)
-            let change = PoolSettingsChange(["guest-state-directory": folder])
+            try Directory.make(directory, permissions: 0o700)
+            let change = PoolSettingsChange(["guest-state-directory": directory])
             try submit(change).requireAnswer()
-            // Wait until every host has looked into the folder.
+            // Wait until every host has looked into the directory.
             _ = try? connection.check(nil)
-            outcome.notes.append("UEFI variables and TPM state are kept in \(folder) (guest-state-directory)")
+            outcome.notes.append(
+                "UEFI variables and TPM state are kept in \(directory) (guest-state-directory)"
+            )
         } catch {
             let reason = (error as? CommandFailure)?.message ?? "\(error)"
-            outcome.obstacles.append("\(folder) is not the guest-state-directory: \(reason)")
+            outcome.obstacles.append("\(directory) is not the guest-state-directory: \(reason)")
         }
     }
 
@@ -238,7 +240,7 @@ struct VMProtect: RequestCommand {
         }
         for elapsed in Polling(for: CheckTimes.startLimit + .seconds(5), every: .milliseconds(250)) {
             let vms = try connection.ask(.manager, VMListCommand()).vms.filter {
-                uuids.contains($0.uuid) && $0.isWantedOn && $0.haRestartPriority != .unprotected
+                uuids.contains($0.uuid) && $0.isDesiredOn && $0.haRestartPriority != .unprotected
             }
             // A VM has a verdict only once the master has seen it run.
             if vms.contains(where: { $0.protection == nil }), elapsed < .seconds(5) { continue }
@@ -262,7 +264,7 @@ struct VMProtect: RequestCommand {
             }
             // A VM has its conditions only once the master has seen it run.
             let awaitsMaster = list.vms.contains {
-                names.contains($0.name) && $0.isWantedOn && $0.risk == nil
+                names.contains($0.name) && $0.isDesiredOn && $0.risk == nil
                     && $0.haRestartPriority == .restart && check.bound?.contains($0.name) == true
             }
             guard check.awaitsCopies || isOutdated || awaitsMaster && elapsed < .seconds(5) else { break }
@@ -273,7 +275,9 @@ struct VMProtect: RequestCommand {
     private func report(_ uuids: Set<String?>, _ outcome: ProtectionOutcome, restartsAtShutdown: Bool) throws
     {
         var outcome = outcome
-        if let folder = try connection.check(nil).stateFolder { offer(stateFolder: folder, &outcome) }
+        if let directory = try connection.check(nil).stateDirectory {
+            offer(stateDirectory: directory, &outcome)
+        }
         try awaitChecks(of: uuids)
         var (after, check) = try settledReports(on: uuids)
         check.findings += after.conditions

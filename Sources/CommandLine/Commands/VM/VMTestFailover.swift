@@ -4,9 +4,9 @@ import ManagerAPI
 struct VMTestFailover: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "test-failover",
-        abstract: "Prove that other hosts can start a libvirt VM, with a paused stand-in.",
+        abstract: "Prove that other hosts can start a libvirt VM, with a paused test VM.",
         discussion: """
-            The stand-in has the VM's emulator, machine type, CPU, firmware and emulated devices. It has scratch \
+            The test VM has the VM's emulator, machine type, CPU, firmware and emulated devices. It has scratch \
             disks and no network, never runs, and is removed at once. The VM itself is not touched.
 
             The exit status is 3 unless every host that was asked could start the VM.
@@ -36,15 +36,16 @@ struct VMTestFailover: ParsableCommand {
     private func prove(_ name: String) throws -> Bool {
         let vm = try connection.ask(.manager, VMWhyCommand(vm: name)).vm
         // Wait a little longer than the minute after which the manager ends the request.
-        let status = try connection.submit(StandInRequest(uuid: vm.uuid, host: host), by: nil, wait: 70)
+        let status = try connection.submit(TestVMRequest(uuid: vm.uuid, host: host), by: nil, wait: 70)
         let check = try connection.check(name)
         let hosts = try connection.ask(.manager, HostListCommand()).hosts.map(\.name).filter {
             !$0.isEmpty && $0 == host ?? $0
         }
-        var outcomes: [String: TrialOutcome] = [:]
+        var outcomes: [String: TestFailoverOutcome] = [:]
         for host in hosts {
-            var outcome = status.answers?[host]?.trial ?? TrialOutcome(.notTried, "has not answered")
-            // A stand-in does not need the VM's disks and firmware state, so the other checks count too.
+            var outcome =
+                status.answers?[host]?.testFailover ?? TestFailoverOutcome(.notTried, "has not answered")
+            // A test VM does not need the VM's disks and firmware state, so the other checks count too.
             if let reason = check.obstacles[host],
                 outcome.result != .failed
             {
@@ -56,7 +57,7 @@ struct VMTestFailover: ParsableCommand {
             }
             outcomes[host] = outcome
         }
-        try output.show(CommandAnswers.Trials(hosts: outcomes)) { ink in
+        try output.show(CommandAnswers.TestFailovers(hosts: outcomes)) { ink in
             var table = TextTable(["HOST", "RESULT", "NOTE"])
             for (host, outcome) in outcomes.sorted(by: { $0.key < $1.key }) {
                 let isProved = outcome.result == .proved

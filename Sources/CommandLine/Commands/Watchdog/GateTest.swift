@@ -38,7 +38,7 @@ struct GateTest: ParsableCommand {
         var isConclusive: Bool
 
         var isPassed: Bool { isConclusive && leakedCount == 0 && sentCount > 0 }
-        var sentence: String {
+        var message: String {
             leakedCount > 0
                 ? "FAILED: \(peer) has answered \(leakedCount) of \(sentCount) pings through the closed gate"
                 : isPassed
@@ -73,7 +73,7 @@ struct GateTest: ParsableCommand {
             }
         }
         try output.show(outcomes) { _ in
-            outcomes.map { "\($0.network): \($0.sentence)" }.joined(separator: "\n")
+            outcomes.map { "\($0.network): \($0.message)" }.joined(separator: "\n")
         }
         guard outcomes.contains(where: { $0.leakedCount > 0 }) else {
             if outcomes.isEmpty || !outcomes.allSatisfy(\.isPassed) { throw ExitCode.failure }

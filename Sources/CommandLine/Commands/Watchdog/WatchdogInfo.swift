@@ -91,7 +91,7 @@ struct WatchdogInfoReport: Codable {
         wantedSeconds = asked?.inSeconds ?? wanted.inSeconds
         remark = driver?.remark
         obstacles = settings.watchdogObstacles(of: path)
-        lastTest = WatchdogRecord(readingFrom: settings.paths.stateDirectory)?.sentence(
+        lastTest = WatchdogRecord(readingFrom: settings.paths.stateDirectory)?.message(
             presentBoot: WatchdogRecord.presentBoot
         )
     }

@@ -49,7 +49,7 @@ struct WatchdogRecord: Codable {
     }
 
     /// Describes the result of the test.
-    func sentence(presentBoot: String) -> String {
+    func message(presentBoot: String) -> String {
         let lived = "\(Double(livedMilliseconds / 100) / 10) s"
         guard boot != presentBoot else {
             return "under way, or the watchdog did not reset this host within \(lived)"

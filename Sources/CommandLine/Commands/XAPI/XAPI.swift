@@ -49,10 +49,10 @@ struct XAPIInstall: ParsableCommand {
             )
         }
         do {
-            for folder in [XAPIStanding.scripts, XAPIStanding.fragments] { try Folder.make(folder) }
+            for directory in [XAPIStanding.scripts, XAPIStanding.fragments] { try Directory.make(directory) }
             for link in XAPIStanding.missingScripts {
                 try SmallFile.remove(link)
-                try Folder.makeLink(link, to: program)
+                try Directory.makeLink(link, to: program)
             }
         } catch { throw CommandFailure(.notWritten, "the scripts cannot be linked: \(error); are you root?") }
         try TextFile.write(

@@ -35,7 +35,7 @@ struct XAPIStanding: Codable {
     private static func setting(_ key: String) -> String? {
         let files =
             ["/etc/xapi.conf"]
-            + ((try? Folder.names(in: fragments)) ?? []).sorted().map { fragments + "/" + $0 }
+            + ((try? Directory.names(in: fragments)) ?? []).sorted().map { fragments + "/" + $0 }
         let lines = files.flatMap {
             String(decoding: (try? SmallFile.read($0)) ?? [], as: UTF8.self).split(separator: "\n")
         }
@@ -163,7 +163,7 @@ struct XAPIStatus: ParsableCommand {
         }
         guard SmallFile.firstLine(of: sent) != message.text else { return }
         try Outbox.add(message)
-        try Folder.make(StackSession.directory)
+        try Directory.make(StackSession.directory)
         try TextFile.write(message.text, to: sent)
     }
 }

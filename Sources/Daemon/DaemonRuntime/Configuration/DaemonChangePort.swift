@@ -217,7 +217,7 @@ final class DaemonChangePort: ChangePort {
             mistakes.append("an armed host cannot change its watchdog; set fencing.watchdog in its own file")
         }
         if final.fencing.agents != present.fencing.agents {
-            mistakes += FenceAgent.obstacles(to: final.fencing.agents, folder: present.agentFolder)
+            mistakes += FenceAgent.obstacles(to: final.fencing.agents, directory: present.agentDirectory)
         }
         // Refuse a new host that a fence agent already names. The agent may belong to a former machine, and
         // would then say that the new machine is off.

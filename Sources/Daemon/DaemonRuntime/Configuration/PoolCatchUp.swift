@@ -7,7 +7,7 @@ import Statefile
 
 /// Compares this host's copy of the pool configuration with the statefile, before an engine runs ([CONF-2]).
 enum PoolCatchUp {
-    static let removal = ChangeRefusal(ConfigurationFolder.removal)
+    static let removal = ChangeRefusal(ConfigurationDirectory.removal)
 
     /// A newer configuration that a host of this host's configuration has signed; nil if there is none.
     ///

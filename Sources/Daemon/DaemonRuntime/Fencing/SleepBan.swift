@@ -6,10 +6,10 @@ import PoolModel
 ///
 /// A host that sleeps renews no lease, and its watchdog stops counting. The others start its VMs, and it
 /// wakes up with the same VMs running. The ban is a settings file for systemd-logind and systemd-sleep, in a
-/// folder that a boot empties. It outlives a crash of the daemon, as the armed watchdog does. Main thread
+/// directory that a boot empties. It outlives a crash of the daemon, as the armed watchdog does. Main thread
 /// only.
 struct SleepBan {
-    private let folder: String
+    private let directory: String
     private var stands: Bool
 
     /// The file name, which sorts late because the last file with a setting wins.
@@ -29,13 +29,13 @@ struct SleepBan {
     /// Returns nil unless systemd started the daemon; the lab, for example, does not use systemd.
     init?(_ environment: [String: String]) {
         guard environment["NOTIFY_SOCKET"] != nil, environment["INVOCATION_ID"] != nil else { return nil }
-        self.init(folder: "/run/systemd/sleep.conf.d")
+        self.init(directory: "/run/systemd/sleep.conf.d")
     }
 
-    /// A ban in `folder`; a ban left by an earlier run stays in force.
-    init(folder: String) {
-        self.folder = folder
-        stands = SmallFile.exists(folder + "/" + SleepBan.name)
+    /// A ban in `directory`; a ban left by an earlier run stays in force.
+    init(directory: String) {
+        self.directory = directory
+        stands = SmallFile.exists(directory + "/" + SleepBan.name)
     }
 
     /// Sets or lifts the ban to match the fencing state.
@@ -46,16 +46,16 @@ struct SleepBan {
         if !fence.isDisarmed {
             guard !stands else { return }
             stands = true
-            try? Folder.make(folder)
+            try? Directory.make(directory)
             try WholeFile.write(
                 [Array(SleepBan.text.utf8)],
                 as: SleepBan.name,
-                in: folder,
+                in: directory,
                 permissions: 0o644
             )
         } else if stands, let phase, phase != .member {
             stands = false
-            try? SmallFile.remove(folder + "/" + SleepBan.name)
+            try? SmallFile.remove(directory + "/" + SleepBan.name)
         }
     }
 }

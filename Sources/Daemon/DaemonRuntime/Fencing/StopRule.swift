@@ -26,7 +26,7 @@ enum StopRule {
             // A disabled view disarms the host, which reports itself as a member until then.
             if hasGuests && !(status.view.state == .disabled) { return .refuse }
             return hasAskedToLeave ? .wait : .askToLeave
-        case .empty, .joining, .left, .fenced, .unguarded, .heldOut, .disabled:
+        case .empty, .joining, .left, .fenced, .unguarded, .quarantined, .disabled:
             return isArmed ? .wait : .exit
         }
     }

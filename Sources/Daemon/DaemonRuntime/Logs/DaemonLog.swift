@@ -28,7 +28,7 @@ struct DaemonLog: Sendable {
                 level: record.level.rawValue,
                 name: record.kind.rawValue,
                 messageID: record.kind.messageID,
-                sentence: record.sentence,
+                message: record.message,
                 fields: record.fields
             )
         )
@@ -37,10 +37,10 @@ struct DaemonLog: Sendable {
     func write(
         _ kind: EventKind,
         _ level: EventLevel,
-        _ sentence: String,
+        _ message: String,
         _ fields: [String: String] = [:]
     ) {
-        record(EventRecord(kind, level, sentence, fields: fields))
+        record(EventRecord(kind, level, message, fields: fields))
     }
 
     /// Logs a warning about weakened protection.

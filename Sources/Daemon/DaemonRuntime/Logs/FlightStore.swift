@@ -23,7 +23,7 @@ final class FlightStore: Sendable {
     /// How long an operator's request waits for the disk.
     private let timeout: TimeSpan
     private let ring: FlightRing
-    private let folder: FlightFolder
+    private let directory: FlightDirectory
     private let own: HostIndex
     private let hostNames: [String]
     private let log: DaemonLog
@@ -34,7 +34,7 @@ final class FlightStore: Sendable {
     /// Creates the store for `ring`; `waker` is woken when a fence begins.
     init(
         ring: FlightRing,
-        folder: FlightFolder,
+        directory: FlightDirectory,
         own: HostIndex,
         hostNames: [String],
         log: DaemonLog,
@@ -43,7 +43,7 @@ final class FlightStore: Sendable {
     ) throws(SystemError) {
         self.timeout = timeout
         self.ring = ring
-        self.folder = folder
+        self.directory = directory
         self.own = own
         self.hostNames = hostNames
         self.log = log
@@ -88,7 +88,7 @@ final class FlightStore: Sendable {
         guard let ticket else {
             throw AdminFailure(
                 .timedOut,
-                "an earlier save is not done yet: \(folder.directory) does not answer, or is slow"
+                "an earlier save is not done yet: \(directory.directory) does not answer, or is slow"
             )
         }
         waker.wake()
@@ -102,7 +102,7 @@ final class FlightStore: Sendable {
         throw AdminFailure(
             .timedOut,
             "the recording was not on the disk within \(timeout); it will be written to"
-                + " \(folder.directory) when the disk responds"
+                + " \(directory.directory) when the disk responds"
         )
     }
 
@@ -125,14 +125,16 @@ final class FlightStore: Sendable {
 
     private func saveFence() {
         let wall = WallClock.nanosecondsSince1970
-        let name = FlightFolder.name(.selfFence, wallNanoseconds: wall)
+        let name = FlightDirectory.name(.selfFence, wallNanoseconds: wall)
         let head = head(.selfFence, wall)
         do throws(SystemError) {
             // The list is oldest first, so the last segment contains the fence.
-            if let newest = ring.contents().last { _ = try folder.save(head, copies(of: [newest]), as: name) }
-            let saved = try folder.save(head, copies(of: ring.contents()), as: name)
+            if let newest = ring.contents().last {
+                _ = try directory.save(head, copies(of: [newest]), as: name)
+            }
+            let saved = try directory.save(head, copies(of: ring.contents()), as: name)
             log.write(.flightRecording, .notice, "the flight recording is saved: \(saved.path)")
-            folder.prune(.selfFence)
+            directory.prune(.selfFence)
         } catch {
             log.write(.flightRecording, .error, "the flight recording could not be saved: \(error)")
         }
@@ -143,9 +145,9 @@ final class FlightStore: Sendable {
         let head = head(reason, wall)
         let stretches = copies(of: ring.contents())
         do throws(SystemError) {
-            let name = FlightFolder.name(reason, wallNanoseconds: wall)
-            let saved = try folder.save(head, stretches, as: name)
-            folder.prune(reason)
+            let name = FlightDirectory.name(reason, wallNanoseconds: wall)
+            let saved = try directory.save(head, stretches, as: name)
+            directory.prune(reason)
             let reach = stretches.first.map { (head.savedAt - $0.begunAt).inMilliseconds } ?? 0
             return FlightSaved(path: saved.path, byteCount: saved.byteCount, reachMilliseconds: reach)
         } catch {

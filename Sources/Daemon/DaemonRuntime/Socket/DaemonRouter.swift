@@ -11,7 +11,7 @@ import Synchronization
 
 /// Handles the commands of the daemon's control socket.
 enum DaemonRouter {
-    /// Builds the router; `clearReturns` clears the host's failure history for `clear-hold-out`.
+    /// Builds the router; `clearReturns` clears the host's failure history for `clear-quarantine`.
     static func make(
         requests: OperatorRequests,
         clearReturns: @escaping @Sendable () -> Void
@@ -20,7 +20,7 @@ enum DaemonRouter {
         addReports(&router, requests.shared, requests.log)
         addFlight(&router, requests)
         addManager(&router, requests)
-        addLives(&router, requests)
+        addIncarnations(&router, requests)
         addHostRequests(&router, requests)
         addOwnRequests(&router, requests)
         addReturnRequests(&router, requests, clearReturns)
@@ -119,7 +119,7 @@ enum DaemonRouter {
 
     /// Decides a start permit.
     ///
-    /// The permit enters the ledger first, so that a concurrent fence finds it.
+    /// The permit enters the history first, so that a concurrent fence finds it.
     ///
     /// The permit is decided twice. The first decision keeps a leaving host from recording a guest that never
     /// starts. The second uses a status taken after the engine knows of the guest. From then on the engine
@@ -217,7 +217,7 @@ enum DaemonRouter {
                 peer: peer,
                 message: isOwn
                     ? "\(author) confirmed that no other host is called \(command.host), and no earlier"
-                        + " life of it runs [INC-2]; this host joins"
+                        + " incarnation of it runs [INC-2]; this host joins"
                     : "\(command.host) counts as dead, as confirmed by \(author) [DEAD-5]; its VMs are"
                         + " restarted"
             )
@@ -286,26 +286,26 @@ enum DaemonRouter {
         _ requests: OperatorRequests,
         _ clearReturns: @escaping @Sendable () -> Void
     ) {
-        router.on(ClearHoldOutCommand.self) { command, peer throws(AdminFailure) in
-            let isHeldOut = (try? requests.parts())?.engine.status.read()?.phase == .heldOut
+        router.on(ClearQuarantineCommand.self) { command, peer throws(AdminFailure) in
+            let isQuarantined = (try? requests.parts())?.engine.status.read()?.phase == .quarantined
             clearReturns()
             if requests.shared.parts == nil, requests.shared.settings.pool != nil {
                 requests.shared.isUnconfirmedRecoveryCleared.store(true, ordering: .releasing)
                 requests.log.write(
                     .operatorRequest,
                     .notice,
-                    "\(peer.author(for: command.by)) asks: clear the hold-out"
+                    "\(peer.author(for: command.by)) asks: clear the quarantine"
                 )
                 return Accepted(
                     message: "this host joins as soon as it can; 'holdfast status' shows what it waits for"
                 )
             }
             return try requests.ask(
-                .clearHoldOut,
-                "clear the hold-out",
+                .clearQuarantine,
+                "clear the quarantine",
                 by: command.by,
                 peer: peer,
-                message: isHeldOut
+                message: isQuarantined
                     ? "the counters are cleared; this host joins as soon as it can"
                     : "this host was not staying out, so only its counters were cleared; to let another host in,"
                         + " run the command on that host"

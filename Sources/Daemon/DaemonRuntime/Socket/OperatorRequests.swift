@@ -17,7 +17,7 @@ struct OperatorRequests: Sendable {
         guard let why = shared.facts().statefileError, why != HeaderReading.notYet else {
             throw AdminFailure(.notReady, "the daemon has not read the statefile yet; ask again")
         }
-        throw AdminFailure(.notReady, "\(JoinSentence.noStatefile) (\(why))")
+        throw AdminFailure(.notReady, "\(JoinMessage.noStatefile) (\(why))")
     }
 
     /// The row of a host by its name.

@@ -24,6 +24,13 @@ struct RunStart: Sendable {
 }
 
 /// Builds the running parts after the header is read: links, then loops, then service threads.
+///
+/// The daemon uses it once in each run, after it has found the statefile. It hands each loop to the thread
+/// that owns it from then on, and publishes the `RunningParts` in `DaemonSharedState`. `Bridge` then takes
+/// over.
+///
+/// The memory of the real-time loops is allocated here, before they start. A failure ends the daemon with a
+/// `StartFailure`.
 struct Assembly {
     let shared: DaemonSharedState
     let log: DaemonLog
@@ -206,13 +213,13 @@ struct Assembly {
         let rowCount = header.hostNames.count
         guard let bytes = shared.settings.flight.byteCount(forRows: rowCount) else { return nil }
         let ring = FlightRing(byteCount: bytes, hostCount: rowCount)
-        let folder = FlightFolder(
+        let directory = FlightDirectory(
             directory: shared.settings.paths.flightDirectory,
             limit: shared.settings.flight.fileLimit
         )
         let store = try FlightStore(
             ring: ring,
-            folder: folder,
+            directory: directory,
             own: own,
             hostNames: header.hostNames.indices.map(header.name),
             log: log,

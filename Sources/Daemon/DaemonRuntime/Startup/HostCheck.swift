@@ -39,7 +39,7 @@ struct HostCheck {
         running = askDaemon()
         lookAtPorts()
         mistakes += OwnDirectories.mistakes(settings.paths)
-        lookAtFormerLife()
+        lookAtFormerIncarnation()
         lookAtHostKey()
         lookAtWatchdog()
         lookAtPool()
@@ -70,7 +70,7 @@ struct HostCheck {
 
     /// Checks that the incarnation file holds the number under which a new daemon resumes the membership
     /// ([INC-1]).
-    private mutating func lookAtFormerLife() {
+    private mutating func lookAtFormerIncarnation() {
         let host = settings.host
         guard let boot = BootID(readingFrom: host.bootIDFile) else {
             let problem = "holds no boot id (a UUID); it is needed to distinguish a reboot from a restart"
@@ -79,8 +79,8 @@ struct HostCheck {
             )
             return
         }
-        guard isArmed, let life = running?.incarnation else { return }
-        if Hexadecimal.text(boot.rawValue) != life.boot {
+        guard isArmed, let current = running?.incarnation else { return }
+        if Hexadecimal.text(boot.rawValue) != current.boot {
             let problem = "holds a different boot id than the running daemon uses"
             mistakes.append(
                 ConfigMistake(key: "host.boot-id-file", value: "\"\(host.bootIDFile)\"", problem: problem)
@@ -88,9 +88,9 @@ struct HostCheck {
         }
         let directory = settings.paths.stateDirectory
         let record = try? IncarnationFile(directory: directory).read()
-        guard record?.number.rawValue != life.number else { return }
+        guard record?.number.rawValue != current.number else { return }
         let problem =
-            "does not hold the record of this host's life \(life.number), which a new daemon needs to resume"
+            "does not hold the record of this host's incarnation \(current.number), which a new daemon needs to resume"
             + " the membership; change it while high availability is off, and move the files too"
         mistakes.append(
             ConfigMistake(key: "paths.state-directory", value: "\"\(directory)\"", problem: problem)

@@ -6,7 +6,7 @@ enum OwnDirectories {
     static func make(_ paths: PathSettings) throws(StartFailure) {
         for path in [paths.stateDirectory, paths.runDirectory] {
             do {
-                try Folder.make(path)
+                try Directory.make(path)
             } catch {
                 throw StartFailure(
                     .cannotCreate,

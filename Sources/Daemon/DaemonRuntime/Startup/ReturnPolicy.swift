@@ -1,11 +1,11 @@
 import LivesetEngine
 
-/// What a starting host may do, after what happened to its former lives.
+/// What a starting host may do, after what happened to its former incarnations.
 struct ReturnDecision: Equatable, Sendable {
     /// Why the host stays out; nil to join.
-    var holdOut: HoldOutReason?
-    /// The hold-out that applies if the newest end was part of a whole-pool outage ([FAULT-8]).
-    var earlierHoldOut: HoldOutReason?
+    var quarantine: QuarantineReason?
+    /// The quarantine that applies if the newest end was part of a whole-pool outage ([FAULT-8]).
+    var earlierQuarantine: QuarantineReason?
     /// Unclean ends within the last hour, for the slot.
     var recentRemovals: UInt8
     /// Self-fences in a row, for the slot.
@@ -29,7 +29,7 @@ struct ReturnPolicy: Equatable, Sendable {
     /// How long a flapping host stays out unless the operator clears it.
     static let flappingSeconds: Int64 = 7200
 
-    /// Decides, and notes a hold-out that begins or ends in the record, which the caller then writes.
+    /// Decides, and notes a quarantine that begins or ends in the record, which the caller then writes.
     ///
     /// `runSeconds`: how long this run of the daemon has lasted.
     func decide(
@@ -42,24 +42,26 @@ struct ReturnPolicy: Equatable, Sendable {
         let isLooping = selfFenceLimit > 0 && record.selfFencesInRow >= selfFenceLimit
         let isFlapping = removalLimit > 0 && recent >= removalLimit
         if isLooping {
-            if record.heldOut?.isBootLoop != true {
-                record.heldOut = ReturnRecord.HeldOut(isBootLoop: true, sinceWallSeconds: now)
+            if record.quarantined?.isBootLoop != true {
+                record.quarantined = ReturnRecord.Quarantined(isBootLoop: true, sinceWallSeconds: now)
             }
-        } else if isFlapping, record.heldOut == nil {
-            record.heldOut = ReturnRecord.HeldOut(isBootLoop: false, sinceWallSeconds: now)
-        } else if let heldOut = record.heldOut {
-            let isOver = heldOut.isBootLoop || removalLimit == 0 || isServed(heldOut, now, runSeconds)
-            if isOver { record.heldOut = nil }
+        } else if isFlapping, record.quarantined == nil {
+            record.quarantined = ReturnRecord.Quarantined(isBootLoop: false, sinceWallSeconds: now)
+        } else if let quarantined = record.quarantined {
+            let isOver = quarantined.isBootLoop || removalLimit == 0 || isServed(quarantined, now, runSeconds)
+            if isOver { record.quarantined = nil }
         }
         return ReturnDecision(
-            holdOut: record.heldOut.map { $0.isBootLoop ? .bootLoop : .flapping },
+            quarantine: record.quarantined.map { $0.isBootLoop ? .bootLoop : .flapping },
             recentRemovals: UInt8(clamping: recent),
             selfFences: UInt8(clamping: record.selfFencesInRow)
         )
     }
 
-    /// Whether the hold-out's time is over; a flapping host that was let in again starts counting from zero.
-    private func isServed(_ heldOut: ReturnRecord.HeldOut, _ now: Int64, _ runSeconds: Int64) -> Bool {
-        max(now - heldOut.sinceWallSeconds, runSeconds) >= ReturnPolicy.flappingSeconds
+    /// Whether the quarantine's time is over; a flapping host that was let in again starts counting from
+    /// zero.
+    private func isServed(_ quarantined: ReturnRecord.Quarantined, _ now: Int64, _ runSeconds: Int64) -> Bool
+    {
+        max(now - quarantined.sinceWallSeconds, runSeconds) >= ReturnPolicy.flappingSeconds
     }
 }

@@ -1,8 +1,8 @@
 import PoolModel
 
-/// How one life of this host ended, when it did not end cleanly.
+/// How one incarnation of this host ended, when it did not end cleanly.
 struct UncleanEnd: Equatable, Sendable {
-    /// The incarnation number of that life.
+    /// The incarnation number of that incarnation.
     var number: IncarnationNumber
     /// Seconds since 1970 by the wall clock, when it was noted.
     var wallSeconds: Int64
@@ -12,17 +12,17 @@ struct UncleanEnd: Equatable, Sendable {
 
 /// The failure history that a host keeps across boots: the counters of [FAULT-7] and [FAULT-8].
 ///
-/// There is one entry per life, so a removal and the resulting self-fence count once.
+/// There is one entry per incarnation, so a removal and the resulting self-fence count once.
 struct ReturnRecord: Equatable, Sendable {
     /// The last unclean ends, oldest first.
     private(set) var ends: [UncleanEnd] = []
     /// How many of the ends, counted from the newest, were self-fences without a stable hour between.
     private(set) var selfFencesInRow = 0
     /// Since when this host stays out, and why.
-    var heldOut: HeldOut?
+    var quarantined: Quarantined?
 
-    /// A hold-out that is in force.
-    struct HeldOut: Equatable, Sendable {
+    /// A quarantine that is in force.
+    struct Quarantined: Equatable, Sendable {
         var isBootLoop: Bool
         var sinceWallSeconds: Int64
     }
@@ -32,7 +32,7 @@ struct ReturnRecord: Equatable, Sendable {
 
     init() {}
 
-    /// A life fenced itself; also turns a mere unclean end of the same life into a self-fence.
+    /// An incarnation fenced itself; also turns a mere unclean end of the same incarnation into a self-fence.
     mutating func recordSelfFence(_ number: IncarnationNumber, at wallSeconds: Int64) {
         if let index = ends.lastIndex(where: { $0.number == number }) {
             guard !ends[index].didFenceItself else { return }
@@ -43,7 +43,7 @@ struct ReturnRecord: Equatable, Sendable {
         selfFencesInRow += 1
     }
 
-    /// A start found that a former life ended without a tombstone.
+    /// A start found that a former incarnation ended without a tombstone.
     mutating func recordUncleanEnd(_ number: IncarnationNumber, at wallSeconds: Int64) {
         guard !ends.contains(where: { $0.number == number }) else { return }
         append(UncleanEnd(number: number, wallSeconds: wallSeconds, didFenceItself: false))
@@ -75,16 +75,16 @@ extension ReturnRecord {
 
     /// The file's key-value pairs.
     ///
-    /// Example: `row = 2`, `held-out = boot-loop 1769860800`, `ends = 7:1769860700:fenced
+    /// Example: `row = 2`, `quarantined = boot-loop 1769860800`, `ends = 7:1769860700:fenced
     /// 8:1769860790:unclean`.
     var pairs: [(key: String, value: String)] {
         let list = ends.map { "\($0.number):\($0.wallSeconds):\($0.didFenceItself ? "fenced" : "unclean")" }
         var pairs = [
             (key: "row", value: "\(selfFencesInRow)"), (key: "ends", value: list.joined(separator: " ")),
         ]
-        if let heldOut {
-            let why = heldOut.isBootLoop ? "boot-loop" : "flapping"
-            pairs.append((key: "held-out", value: "\(why) \(heldOut.sinceWallSeconds)"))
+        if let quarantined {
+            let why = quarantined.isBootLoop ? "boot-loop" : "flapping"
+            pairs.append((key: "quarantined", value: "\(why) \(quarantined.sinceWallSeconds)"))
         }
         return pairs
     }
@@ -98,11 +98,11 @@ extension ReturnRecord {
             guard let end = UncleanEnd(word) else { return nil }
             append(end)
         }
-        if let text = pairs["held-out"] {
+        if let text = pairs["quarantined"] {
             let words = text.split(separator: " ")
             guard words.count == 2, let since = Int64(words[1]) else { return nil }
             guard words[0] == "boot-loop" || words[0] == "flapping" else { return nil }
-            heldOut = HeldOut(isBootLoop: words[0] == "boot-loop", sinceWallSeconds: since)
+            quarantined = Quarantined(isBootLoop: words[0] == "boot-loop", sinceWallSeconds: since)
         }
     }
 }

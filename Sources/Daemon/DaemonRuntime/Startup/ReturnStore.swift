@@ -40,13 +40,13 @@ final class ReturnStore: Sendable {
         return ReturnRecord()
     }
 
-    /// What this host may do now; notes the beginning and the end of a hold-out in the file.
+    /// What this host may do now; notes the beginning and the end of a quarantine in the file.
     func decide() -> ReturnDecision {
         change { record in
             var earlier = record
             earlier.forgiveNewestEnd()
             var decision = decide(&record)
-            decision.earlierHoldOut = decide(&earlier).holdOut
+            decision.earlierQuarantine = decide(&earlier).quarantine
             return decision
         }
     }
@@ -56,27 +56,27 @@ final class ReturnStore: Sendable {
         return policy.decide(&record, wallSeconds: WallClock.secondsSince1970, runSeconds: runSeconds)
     }
 
-    /// Whether the life `number` is on record as one that ended without leaving.
+    /// Whether the incarnation `number` is on record as one that ended without leaving.
     func endedUncleanly(_ number: IncarnationNumber) -> Bool { current.ends.last?.number == number }
 
     /// Stops counting the newest end, because the whole pool ended at the same time ([FAULT-8]).
     func forgiveNewestEnd() {
         change { record in
             record.forgiveNewestEnd()
-            // Lift a hold-out that only this end caused. `decide` restores one that has older causes.
-            record.heldOut = nil
+            // Lift a quarantine that only this end caused. `decide` restores one that has older causes.
+            record.quarantined = nil
             _ = decide(&record)
         }
     }
 
     var current: ReturnRecord { record.withLock { $0 } }
 
-    /// This life fences itself.
+    /// This incarnation fences itself.
     func recordSelfFence(_ number: IncarnationNumber) {
         change { $0.recordSelfFence(number, at: WallClock.secondsSince1970) }
     }
 
-    /// A former life ended without a tombstone.
+    /// A former incarnation ended without a tombstone.
     func recordUncleanEnd(_ number: IncarnationNumber) {
         change { $0.recordUncleanEnd(number, at: WallClock.secondsSince1970) }
     }

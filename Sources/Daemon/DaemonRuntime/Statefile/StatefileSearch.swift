@@ -58,7 +58,7 @@ struct StatefileSearch {
             let remedy =
                 " So this host stays out until it hears a host that it knows. If none will come, stop holdfastd and"
                 + " holdfast-manager here, and run 'holdfast pool join --force' at that address. If you are sure"
-                + " that no VM runs there, switch that host off, and run 'holdfast host clear-hold-out' here"
+                + " that no VM runs there, switch that host off, and run 'holdfast host clear-quarantine' here"
             return refuse(Self.unconfirmed(order) + remedy, reason: "recovery")
         }
         var device = try statefile.source.device(for: StatefileUse(.read, .tool))

@@ -50,7 +50,7 @@ struct DaemonFacts: Sendable {
     /// What went wrong with the statefile last.
     var statefileError: String?
     /// The writes of earlier runs that this run still waits for.
-    var quarantine: String?
+    var lateWriteWait: String?
     /// The peers that have said that they are armed and have the statefile.
     var workingHosts: [String]?
     /// See the field of this name in `StatusReport`.

@@ -5,9 +5,9 @@ enum OpenDescriptors {
     /// The descriptor of this process whose file is `path`, or what that links to; nil when none is.
     static func number(of path: String) -> Int32? {
         let path = target(of: path)
-        guard let names = try? Folder.names(in: "/proc/self/fd") else { return nil }
+        guard let names = try? Directory.names(in: "/proc/self/fd") else { return nil }
         for name in names.sorted() {
-            guard let target = Folder.target(ofLink: "/proc/self/fd/\(name)") else {
+            guard let target = Directory.target(ofLink: "/proc/self/fd/\(name)") else {
                 continue
             }
             if target == path { return Int32(name) }
@@ -25,9 +25,9 @@ enum OpenDescriptors {
     static func target(of path: String) -> String {
         var path = path
         for _ in 0..<8 {
-            guard let next = Folder.target(ofLink: path) else { break }
-            let folder = path.split(separator: "/").dropLast().map { "/" + $0 }.joined()
-            path = next.hasPrefix("/") ? next : folder + "/" + next
+            guard let next = Directory.target(ofLink: path) else { break }
+            let directory = path.split(separator: "/").dropLast().map { "/" + $0 }.joined()
+            path = next.hasPrefix("/") ? next : directory + "/" + next
         }
         return path
     }

@@ -14,7 +14,7 @@ extension StatefileReport {
         transport = facts.device?.kind.rawValue
         paths = facts.paths.map { StatefilePathReport($0, facts) }
         error = facts.statefileError
-        quarantine = facts.quarantine
+        lateWriteWait = facts.lateWriteWait
         guard let (doing, since) = facts.activity, let words = doing.words else { return }
         let age = max(facts.now - since, .zero)
         activity = words

@@ -43,7 +43,7 @@ extension StatusReport {
             joinObstacle = JoinObstacleReport(
                 obstacle: .noStatefile,
                 hosts: [],
-                sentence: JoinSentence.of(.noStatefile, names: "none", isUnderXAPI: isUnderXAPI == true)
+                message: JoinMessage.of(.noStatefile, names: "none", isUnderXAPI: isUnderXAPI == true)
             )
             return
         }
@@ -69,8 +69,8 @@ extension StatusReport {
         joinObstacle = JoinObstacleReport(
             obstacle: JoinObstacleWord(obstacle),
             hosts: about,
-            sentence: engine.otherLife.map { JoinSentence.otherLife($0) }
-                ?? JoinSentence.of(obstacle, names: names, isUnderXAPI: isUnderXAPI == true)
+            message: engine.otherIncarnation.map { JoinMessage.otherIncarnation($0) }
+                ?? JoinMessage.of(obstacle, names: names, isUnderXAPI: isUnderXAPI == true)
         )
     }
 }

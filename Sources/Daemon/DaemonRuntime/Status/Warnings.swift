@@ -60,7 +60,7 @@ enum SafetyWarnings {
         _ pingTarget: NetworkAddress,
         _ network: HeartbeatNetwork
     ) -> Condition {
-        Condition(.witnessUnheard, ["network": network.name, "target": "\(pingTarget)"])
+        Condition(.pingTargetUnheard, ["network": network.name, "target": "\(pingTarget)"])
     }
 
     /// The times in this host's `xhad.conf` are not those for which the statefile was formatted.
@@ -125,7 +125,7 @@ enum SafetyWarnings {
         case .wentBack:
             // The text has no figures, so repeated faults produce only one warning.
             return Condition(.statefileWentBack)
-        case .otherWriter(let life): return Condition(.hostNameTwice, ["boot": "\(life.boot)"])
+        case .otherWriter(let incarnation): return Condition(.hostNameTwice, ["boot": "\(incarnation.boot)"])
         }
     }
 

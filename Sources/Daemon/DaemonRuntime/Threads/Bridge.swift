@@ -12,7 +12,12 @@ import StatefileLayout
 
 /// Logs the engine's announcements, watches for changes, and decides when the daemon may stop.
 ///
-/// The bridge runs on the main thread, and nothing waits for it. A turn drains at most one ring's capacity.
+/// The bridge runs on the main thread, from the end of `Assembly` until the daemon exits. It does the work
+/// that the real-time threads must not wait for: the journal, systemd, the records of this host's returns,
+/// and waking the manager.
+///
+/// Nothing waits for the bridge, so the lease and the fence do not depend on it. It reads the engine's
+/// published status, and changes the engine only by requests. A turn drains at most one ring's capacity.
 struct Bridge {
     let shared: DaemonSharedState
     let parts: RunningParts
@@ -28,7 +33,7 @@ struct Bridge {
     private var memberSince: MonotonicInstant?
     private var hasStableHour = false
     private var hasStableMinute = false
-    private var isHeldOut: Bool
+    private var isQuarantined: Bool
     private var formerEnd: FormerEnd?
     private var nextSlowTurn = MonotonicInstant.distantPast
     private var statusText = ""
@@ -67,7 +72,7 @@ struct Bridge {
         log: DaemonLog,
         returns: ReturnStore,
         runs: RunStore,
-        isHeldOut: Bool,
+        isQuarantined: Bool,
         formerEnd: FormerEnd?,
         notice: @escaping @Sendable (String, Int32?) -> Void
     ) {
@@ -76,7 +81,7 @@ struct Bridge {
         self.log = log
         self.returns = returns
         self.runs = runs
-        self.isHeldOut = isHeldOut
+        self.isQuarantined = isQuarantined
         self.formerEnd = formerEnd
         self.notice = notice
         storedName = parts.wasWatchdogInherited ? "watchdog" : nil
@@ -109,8 +114,8 @@ struct Bridge {
             watchGuests()
             watchStability(status, now: now)
             reportFormerEnd(status)
-            if let sentence = rejections.news(RejectionReport.all(shared.facts(now: now)), now: now) {
-                log.write(.rejections, .warning, sentence)
+            if let message = rejections.news(RejectionReport.all(shared.facts(now: now)), now: now) {
+                log.write(.rejections, .warning, message)
             }
             reportService(status, now: now)
         }
@@ -217,9 +222,9 @@ struct Bridge {
             context.members = view.members
         case .formerEndForgiven:
             returns.forgiveNewestEnd()
-        case .holdOutGaveWay:
+        case .quarantineGaveWay:
             returns.clear()
-            isHeldOut = false
+            isQuarantined = false
         case .readBackMismatch(let doubt):
             if let warning = SafetyWarnings.doubt(doubt) { _ = shared.warn(warning) }
         case .started, .proposing, .ballotLost, .certified, .peerUnheard, .peerHeard,
@@ -227,7 +232,7 @@ struct Bridge {
             .peerSlotFresh, .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority,
             .holdChanged,
             .netOKChanged, .mastershipChanged, .waitingToJoin, .watchdogRefused,
-            .otherLife, .withdrawing, .isolated, .isolationEnded:
+            .otherIncarnation, .withdrawing, .isolated, .isolationEnded:
             break
         }
     }
@@ -319,19 +324,20 @@ struct Bridge {
         {
             _ = parts.engineClient.request(.giveUp)
         }
-        guard isHeldOut, returns.decide().holdOut == nil, parts.engineClient.request(.clearHoldOut) else {
+        guard isQuarantined, returns.decide().quarantine == nil, parts.engineClient.request(.clearQuarantine)
+        else {
             return
         }
-        isHeldOut = false
-        log.write(.heldOut, .notice, "the hold-out is over: this host joins as soon as it can")
+        isQuarantined = false
+        log.write(.quarantined, .notice, "the quarantine is over: this host joins as soon as it can")
     }
 
-    /// Logs the previous life's end, once its last words have been read from the slot.
+    /// Logs the previous incarnation's end, once its fence reason have been read from the slot.
     private mutating func reportFormerEnd(_ status: EngineStatus?) {
         guard let formerEnd, let status else { return }
-        let words = status.peers[status.own].lastWords.text
+        let words = status.peers[status.own].fenceReason.text
         guard !words.isEmpty || status.incarnation.number != .none else { return }
-        log.record(formerEnd.record(lastWords: words))
+        log.record(formerEnd.record(fenceReason: words))
         self.formerEnd = nil
     }
 

@@ -64,7 +64,7 @@ final class DaemonSharedState: Sendable {
         var pingTargetAnswers: [Bool?]
         var warnings: [Condition]
         var passing: [PassingWarnings: [Condition]] = [:]
-        var guests: GuestLedger
+        var guests: GuestTracker
         var formerEnd: UncleanEnd?
         /// What the engine was told of the guests last.
         var shownGuests: (running: Bool, isEmpty: Bool)?
@@ -83,11 +83,11 @@ final class DaemonSharedState: Sendable {
     let startedAt: MonotonicInstant
     private let state: Mutex<State>
     let endSigns = EndSigns()
-    /// Set by `host clear-hold-out`, until the `RecoveryService` has seen it.
+    /// Set by `host clear-quarantine`, until the `RecoveryService` has seen it.
     let isUnconfirmedRecoveryCleared = Atomic<Bool>(false)
     private let hasRecordedFence = Atomic<Bool>(false)
 
-    init(settings: DaemonSettings, startedAt: MonotonicInstant, guests: GuestLedger) {
+    init(settings: DaemonSettings, startedAt: MonotonicInstant, guests: GuestTracker) {
         self.startedAt = startedAt
         // Make room for the most networks, because networks may be added while the daemon runs.
         let count = 4
@@ -197,7 +197,7 @@ final class DaemonSharedState: Sendable {
 
     var warnings: [Condition] { state.withLock { $0.allWarnings } }
 
-    var guests: GuestLedger { state.withLock { $0.guests } }
+    var guests: GuestTracker { state.withLock { $0.guests } }
 
     func set(gateHolds: Bool?) { state.withLock { $0.gateHolds = gateHolds } }
     func set(_ monitor: GateMonitor) {
@@ -230,7 +230,7 @@ final class DaemonSharedState: Sendable {
     }
 
     /// Changes what is known of guests.
-    func withGuests<Result>(_ body: (inout GuestLedger) -> sending Result) -> sending Result {
+    func withGuests<Result>(_ body: (inout GuestTracker) -> sending Result) -> sending Result {
         state.withLock { body(&$0.guests) }
     }
 
@@ -266,9 +266,9 @@ extension DaemonFacts {
         device = statefile.facts
         paths = parts.statefile.paths
         activity = parts.statefile.activity
-        quarantine = statefile.quarantine?.description
+        lateWriteWait = statefile.lateWriteWait?.description
         statefileError =
-            statefile.error?.description ?? statefile.quarantine?.description ?? statefile.openPath
+            statefile.error?.description ?? statefile.lateWriteWait?.description ?? statefile.openPath
         for (index, counters) in parts.counters.enumerated() where index < networks.count {
             let figures = counters.figures
             networks[index].openError = figures.openError

@@ -91,9 +91,9 @@ enum ServiceThreads {
 
     /// Delays the answer, because the engine fires the watchdog when it arrives.
     ///
-    /// The delay lets the reason reach the log. If no tombstone follows, it also lets the last words reach
+    /// The delay lets the reason reach the log. If no tombstone follows, it also lets the fence reason reach
     /// the statefile. It stays within the fence loop's own deadline. The local disk may hang, so it gets only
-    /// a moment; the last words also contain the reason.
+    /// a moment; the fence reason also contain the reason.
     private static func waitForRecord(
         _ shared: DaemonSharedState,
         isProven: Bool,
@@ -122,12 +122,12 @@ enum ServiceThreads {
     ) -> Bool {
         guard let cgroup else {
             let hasNone = shared.guests.hasProvablyNone(at: BootClock().now())
-            let sentence =
+            let message =
                 hasNone
                 ? "no guest runs on this host"
                 : "guests may run on this host and no fencing.guest-cgroup is configured: the reset stops"
                     + " them"
-            log.write(.guestsStopped, hasNone ? .notice : .critical, sentence)
+            log.write(.guestsStopped, hasNone ? .notice : .critical, message)
             return hasNone
         }
         let wasPopulated = (try? cgroup.isPopulated()) == true || shared.endSigns.hadGuestsInCgroup
@@ -157,7 +157,7 @@ enum ServiceThreads {
 
     /// Why the stopped guests may have left writes behind; nil if that is ruled out.
     private static func lateWriteRisk(
-        _ guests: GuestLedger,
+        _ guests: GuestTracker,
         _ shared: DaemonSharedState,
         deadline: MonotonicInstant
     ) -> String? {

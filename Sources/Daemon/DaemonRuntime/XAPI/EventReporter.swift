@@ -133,13 +133,13 @@ struct EventReporter: ~Copyable {
         switch event {
         case .fenced(let host, let reason, let words, let hadStorage):
             let name = uuids[host.row]
-            let cause = reason == .knownDead ? nil : reason.map(ProtocolWords.sentence)
+            let cause = reason == .knownDead ? nil : reason.map(ProtocolWords.message)
             return about(
                 host,
                 .hostFenced,
                 "Host \(name) is fenced, so its VMs can restart. Reason: \(cause ?? "it was reset, or confirmed dead")."
                     + (hadStorage ? "" : " It had lost the statefile.")
-                    + (words.isEmpty ? "" : " Its last words: \(words).") + " See 'holdfast why \(name)'."
+                    + (words.isEmpty ? "" : " Its fence reason: \(words).") + " See 'holdfast why \(name)'."
             )
         case .storageLost(nil):
             return about(
@@ -173,7 +173,7 @@ struct EventReporter: ~Copyable {
         }
     }
 
-    private func complain(_ sentence: String) { service.log.write(.toolstack, .warning, sentence) }
+    private func complain(_ message: String) { service.log.write(.toolstack, .warning, message) }
 }
 
 extension EventMemory {
@@ -184,8 +184,11 @@ extension EventMemory {
         holderNumber = UInt64(pairs["holder-number"] ?? "") ?? 0
         for host in HostSet(first: HostIndex.limit) {
             if pairs["holder"] == "\(host.row)" { holder = host }
-            guard let number = UInt64(pairs["life-\(host.row)"] ?? "") else { continue }
-            lives[host] = Life(number: number, formerWords: pairs["words-\(host.row)"] ?? "")
+            guard let number = UInt64(pairs["incarnation-\(host.row)"] ?? "") else { continue }
+            incarnations[host] = HostIncarnation(
+                number: number,
+                formerWords: pairs["words-\(host.row)"] ?? ""
+            )
         }
     }
 
@@ -194,8 +197,11 @@ extension EventMemory {
             ("without-storage", "\(withoutStorage.bits)"), ("holder", holder.map { "\($0.row)" } ?? ""),
             ("holder-number", "\(holderNumber)"),
         ]
-        for (host, life) in lives {
-            pairs += [("life-\(host.row)", "\(life.number)"), ("words-\(host.row)", life.formerWords)]
+        for (host, incarnation) in incarnations {
+            pairs += [
+                ("incarnation-\(host.row)", "\(incarnation.number)"),
+                ("words-\(host.row)", incarnation.formerWords),
+            ]
         }
         return pairs
     }

@@ -80,7 +80,7 @@ struct PeerToolstacks: ~Copyable {
         // XAPI's watchdog process is older, and has the same name. So has each child until it runs its
         // program, but a child has only one thread.
         let servers = ((try? ProcessIdentity.all(named: "xapi")) ?? []).filter {
-            (try? Folder.names(in: "/proc/\($0.pid)/task"))?.count ?? 0 > 1
+            (try? Directory.names(in: "/proc/\($0.pid)/task"))?.count ?? 0 > 1
         }
         guard let newest = servers.max(by: { $0.startTicks < $1.startTicks }),
             let former = exchange(&xapi, with: newest), !former.isRunning

@@ -204,10 +204,10 @@ final class StackService: Sendable {
             case .noStatefile: .cannotAccessStatefile
             case .watchdog: .watchdogError
             case .notCertified: .blockedByExclusion
-            case .notHeard, .heldOut, .otherLife, .olderVersion: .cannotJoin
+            case .notHeard, .quarantined, .otherIncarnation, .olderVersion: .cannotJoin
             default: status == nil ? .cannotAccessStatefile : .joinTimeout
             }
-        let reason = StatusReport(shared.facts()).joinObstacle?.sentence ?? "see \(Dom0.daemonLog)"
+        let reason = StatusReport(shared.facts()).joinObstacle?.message ?? "see \(Dom0.daemonLog)"
         return StackReply(code, "this host did not join the liveset: \(reason)")
     }
 

@@ -223,7 +223,7 @@ struct ToolstackMonitor {
     }
 
     private func pause(_ span: TimeSpan) { clock.sleep(until: clock.now() + span) }
-    private func writeLog(_ level: EventLevel, _ sentence: String) {
-        service.log.write(.toolstack, level, sentence)
+    private func writeLog(_ level: EventLevel, _ message: String) {
+        service.log.write(.toolstack, level, message)
     }
 }

@@ -10,7 +10,8 @@ package enum CephLayout: String, Codable, Sendable, CaseIterable {
 
 /// A lab's real Ceph cluster, with cephx, on the network `stor`.
 ///
-/// The cluster's folder is a tmpfs that outlasts the hosts' boots. cluster.py does all that needs a client.
+/// The cluster's directory is a tmpfs that outlasts the hosts' boots. cluster.py does all that needs a
+/// client.
 struct LabCeph {
     /// One monitor, one manager and one OSD.
     private struct Node: Encodable {
@@ -48,13 +49,13 @@ struct LabCeph {
     }
 
     private var paths: LabPaths { LabPaths(root: plan.directory) }
-    private var folder: String { paths.ceph }
+    private var directory: String { paths.ceph }
     private var images: [String] { plan.guests.map(\.name) }
     /// An OSD cannot start before this file says that the monitors know it.
-    private var registered: String { folder + "/registered" }
+    private var registered: String { directory + "/registered" }
 
     private func script(_ verb: String) -> [String] {
-        ["/usr/bin/python3", folder + "/cluster.py", verb, folder]
+        ["/usr/bin/python3", directory + "/cluster.py", verb, directory]
     }
 
     /// The arguments of ip(8) that run a command at the switch.
@@ -65,23 +66,23 @@ struct LabCeph {
     /// Makes the keys and the daemons' stores, before any host boots.
     func format() throws(LabError) {
         for name in ["ceph-mon", "ceph-mgr", "ceph-osd"] { _ = try Topology.tool(name, package: name) }
-        try FileTree.makeFolder(folder)
+        try FileTree.makeDirectory(directory)
         try Processes.run(
             Topology.tool("mount", package: "mount"),
-            ["-t", "tmpfs", "-o", "mode=0700", "holdfast-lab-ceph", folder]
+            ["-t", "tmpfs", "-o", "mode=0700", "holdfast-lab-ceph", directory]
         )
         for node in nodes {
-            let home = "\(folder)/\(node.name)"
-            try FileTree.makeFolder(home + "/run")
+            let home = "\(directory)/\(node.name)"
+            try FileTree.makeDirectory(home + "/run")
             // BlueStore needs O_DIRECT, which a tmpfs has only since Linux 6.6.
-            try LabFolder.makeDisk(home + "/disk", bytes: 4 << 30)
+            try LabDirectory.makeDisk(home + "/disk", bytes: 4 << 30)
             try LoopDevices.attach(home + "/disk", as: home + "/device")
         }
         let input = ScriptInput(nodes: nodes, images: images, disks: paths.guestDisks, logs: paths.writeLogs)
-        try FileTree.write(LabJSON.pretty(input), to: folder + "/plan.json")
+        try FileTree.write(LabJSON.pretty(input), to: directory + "/plan.json")
         try FileTree.write(
             String(decoding: PackageResources.cluster_py, as: UTF8.self),
-            to: folder + "/cluster.py"
+            to: directory + "/cluster.py"
         )
         try Processes.run("/usr/bin/timeout", ["300"] + script("format"))
     }
@@ -95,7 +96,7 @@ struct LabCeph {
         let node = nodes[index].name
         return [("ceph-mon", node), ("ceph-mgr", node), ("ceph-osd", "\(index)")].map { program, id in
             // Ceph tells a daemon's runs apart by their pids, which repeat in a PID namespace.
-            // The OSD of Debian 13 finds its plugins by a path that is relative to the root folder.
+            // The OSD of Debian 13 finds its plugins by a path that is relative to the root directory.
             let command =
                 (program == "ceph-osd" ? "until [ -e '\(registered)' ]; do sleep 0.5; done; " : "")
                 + "exec env -C / -u LD_PRELOAD CEPH_USE_RANDOM_NONCE=1 NODE_NAME=\(node) "
@@ -107,11 +108,11 @@ struct LabCeph {
     /// The daemons that a host keeps running; `host` counts from 1.
     func services(host: Int) -> [HostService] { plan.ceph == .hosts ? daemons(host - 1) : [] }
 
-    /// The folders that a host sees in Ceph's usual places, by place.
+    /// The directories that a host sees in Ceph's usual places, by place.
     func mounts(host: Int) -> [String: String] {
-        guard plan.ceph == .hosts else { return ["/etc/ceph": folder + "/etc"] }
-        let home = "\(folder)/lab\(host)"
-        return ["/etc/ceph": folder + "/etc", "/var/lib/ceph": home, "/run/ceph": home + "/run"]
+        guard plan.ceph == .hosts else { return ["/etc/ceph": directory + "/etc"] }
+        let home = "\(directory)/lab\(host)"
+        return ["/etc/ceph": directory + "/etc", "/var/lib/ceph": home, "/run/ceph": home + "/run"]
     }
 
     /// Starts what runs on no host, and returns the names by pid.
@@ -134,10 +135,10 @@ struct LabCeph {
 
     /// Gives a libvirtd that has not started yet the key of `client.libvirt`.
     func writeSecret(in secrets: String) throws(LabError) {
-        guard let key = FileTree.text(folder + "/libvirt.key") else {
-            throw LabError("cannot read \(folder)/libvirt.key")
+        guard let key = FileTree.text(directory + "/libvirt.key") else {
+            throw LabError("cannot read \(directory)/libvirt.key")
         }
-        try FileTree.makeFolder(secrets, mode: 0o700)
+        try FileTree.makeDirectory(secrets, mode: 0o700)
         try FileTree.write(key, to: "\(secrets)/\(LabCeph.secretUUID).base64", mode: 0o600)
         try FileTree.write(
             "<secret ephemeral='no' private='no'><uuid>\(LabCeph.secretUUID)</uuid>"

@@ -12,7 +12,7 @@ extension LibvirtHome {
     func prepare(_ plan: LabPlan, boot: String) throws(LabError) {
         let paths = LabPaths(root: plan.directory).host(host)
         let images = paths.run + "/boot"
-        try FileTree.makeFolder(images)
+        try FileTree.makeDirectory(images)
         try LibvirtHome.writeBootImage(in: images, host: host, boot: boot)
         try prepare(shared: paths.shared + "/guests", boot: images)
         try LabCeph(plan)?.writeSecret(in: state + "/etc/secrets")
@@ -21,11 +21,11 @@ extension LibvirtHome {
     /// Writes `guest.img`: the boot sector, then the record that names host and boot.
     ///
     /// The boot sector fills in the counter and the run at the offsets that boot_guest.S defines.
-    package static func writeBootImage(in folder: String, host: String, boot: String) throws(LabError) {
+    package static func writeBootImage(in directory: String, host: String, boot: String) throws(LabError) {
         let record =
             "holdfast-guest/1 counter=0000000000 run=0000000000000000 pid=1 issued=0 machine= host=\(host) "
             + "boot=\(boot)\n"
-        let path = folder + "/guest.img"
+        let path = directory + "/guest.img"
         FileTree.remove(path)
         let file = try LabDescriptor(path: path, flags: OpenFlags.createNew)
         // The BIOS wants a disk of at least a track.

@@ -1,9 +1,9 @@
 package import LabPlatform
 
-/// One host's libvirtd: its folders, configuration and start command.
+/// One host's libvirtd: its directories, configuration and start command.
 ///
-/// This libvirtd runs in its own mount namespace, where the host's folders replace the machine's libvirt
-/// folders. A libvirtd of the machine itself is not affected.
+/// This libvirtd runs in its own mount namespace, where the host's directories replace the machine's libvirt
+/// directories. A libvirtd of the machine itself is not affected.
 package struct LibvirtHome: Sendable {
     /// The host's name, by which two libvirtds tell each other apart.
     package let host: String
@@ -34,7 +34,7 @@ package struct LibvirtHome: Sendable {
     package var uri: String { "qemu+unix:///system?socket=\(run)/libvirt-sock" }
     /// Where other hosts' libvirtd reach this libvirtd.
     package var migrationURI: String { "qemu+tcp://\(address):\(port)/system" }
-    /// The folder with the pid files of this libvirtd's emulators.
+    /// The directory with the pid files of this libvirtd's emulators.
     package var pidFiles: String { run + "/qemu" }
     /// The host's path to the shared disks, in the VMs' definitions.
     package static let images = "/var/lib/libvirt/images"
@@ -62,15 +62,15 @@ package struct LibvirtHome: Sendable {
         return "\(missing) is missing: run scripts/install-deps.sh"
     }
 
-    /// Writes folders and files.
+    /// Writes directories and files.
     ///
     /// `shared` is mounted at `images`, and `boot` at `bootImages`.
     package func prepare(shared: String, boot: String) throws(LabError) {
-        for name in ["etc", "lib", "log"] { try FileTree.makeFolder("\(state)/\(name)") }
-        for name in ["images", "boot"] { try FileTree.makeFolder("\(state)/lib/\(name)") }
-        try FileTree.makeFolder(run)
+        for name in ["etc", "lib", "log"] { try FileTree.makeDirectory("\(state)/\(name)") }
+        for name in ["images", "boot"] { try FileTree.makeDirectory("\(state)/lib/\(name)") }
+        try FileTree.makeDirectory(run)
         // libvirt needs half a minute to probe an emulator, so all hosts share the result.
-        try FileTree.makeFolder(LibvirtHome.cache)
+        try FileTree.makeDirectory(LibvirtHome.cache)
         try FileTree.write(daemonConfiguration, to: state + "/etc/libvirtd.conf")
         try FileTree.write(emulatorConfiguration, to: state + "/etc/qemu.conf")
         try FileTree.write(script(shared: shared, boot: boot), to: run + "/start.sh")
@@ -117,7 +117,7 @@ package struct LibvirtHome: Sendable {
 
     private func script(shared: String, boot: String) -> String {
         """
-        # Written by the lab: libvirtd of \(host) in its own folders.
+        # Written by the lab: libvirtd of \(host) in its own directories.
         set -e
         lay() { mount --mkdir --bind "$1" "$2"; }
         lay '\(run)' /run/libvirt

@@ -65,8 +65,8 @@ package struct HostFilter {
             return vm.agileObstacle ?? "it is not agile (local disk, or a device passed through)"
         }
         guard offers.count > 1, allowed(vm).count < 2 else {
-            let mate = anchors.isEmpty ? nil : rules.group(of: vm.id).first(where: anchors.contains)
-            return mate.map { "it must run with \($0), which no other host can run" }
+            let colocated = anchors.isEmpty ? nil : rules.group(of: vm.id).first(where: anchors.contains)
+            return colocated.map { "it must run with \($0), which no other host can run" }
         }
         let obstacles = offers.indices.compactMap { row in
             obstacle(vm, on: row).map { "\(offers[row].name) \($0)" }

@@ -31,7 +31,7 @@ package struct PoolQuestion {
         ToleranceQuestion(now.load, budget: budget).breach(failures).map(explain)
     }
 
-    /// The fewest migrations found that mend rules, leave dead uplinks and restore `failures`.
+    /// The fewest migrations found that repair rules, leave dead uplinks and restore `failures`.
     ///
     /// With `evensOut`, further migrations then even out the use of memory.
     package func rebalancing(failures: Int, evensOut: Bool = true) -> Rebalancing {
@@ -138,10 +138,11 @@ package struct PoolQuestion {
             (assignment.hosts[vm] ?? now.places[vm]).map { [$0] } ?? []
         }
         let rules = now.filter.rules
-        let mates = now.movable.filter {
+        let colocatedVMs = now.movable.filter {
             $0.id != vm.id && assignment.unplaced.contains($0.id) && rules.group(of: vm.id).contains($0.id)
         }
-        let group = mates.isEmpty ? "" : " on one host with \(mates.map(\.id).joined(separator: ", "))"
+        let group =
+            colocatedVMs.isEmpty ? "" : " on one host with \(colocatedVMs.map(\.id).joined(separator: ", "))"
         let reasons = now.load.alive.map { host in
             (now.filter.obstacle(vm, on: host.row) ?? rules.conflict(of: vm.id, on: host, place)
                 ?? rules.separation(of: vm.id, on: host, place)).map { "\(now.name(host)) \($0)" }

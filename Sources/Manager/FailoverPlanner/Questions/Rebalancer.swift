@@ -15,7 +15,7 @@ package struct Rebalancing: Codable, Equatable, Sendable {
     package var remaining: [String] = []
 }
 
-/// Searches for the fewest migrations that mend a pool.
+/// Searches for the fewest migrations that repair a pool.
 ///
 /// It tries all sequences of migrations, the shortest first, until its work is used up. That is exact for
 /// small pools. In large ones it first takes single migrations that help. No step breaks a required rule.
@@ -280,7 +280,7 @@ struct Rebalancer {
                     $0.isClaim == true ? "another VM needs \($0.name)" : "for the rule '\($0.name)'"
                 }
                     ?? (goal.score.failures < start.score.failures
-                        ? "to tolerate more failures" : "to make room")
+                        ? "to tolerate more failures" : "to free capacity")
             return Rebalancing.Move(vms: step.vms, host: pool.name(step.host), reason: reason)
         }
     }

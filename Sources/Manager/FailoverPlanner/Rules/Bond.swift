@@ -58,7 +58,7 @@ package struct Bonds: Hashable, Sendable {
     }
 
     /// The VM and all that must share its host.
-    func mates(of vm: Int) -> [Int] {
+    func colocatedVMs(of vm: Int) -> [Int] {
         guard binds(vm) else { return [vm] }
         return byVM[vm].required.first { all[$0].kind == .together }.map { all[$0].members } ?? [vm]
     }
@@ -85,7 +85,7 @@ extension PoolLoad {
     }
 
     /// The VMs that are placed in one step with a VM that has no host.
-    func group(of vm: Int) -> [Int] { bonds.mates(of: vm).filter { homes[$0] == nil } }
+    func group(of vm: Int) -> [Int] { bonds.colocatedVMs(of: vm).filter { homes[$0] == nil } }
 
     /// The hosts that can take a VM without a host now, together with its group.
     func openHosts(for vm: Int) -> HostSet {

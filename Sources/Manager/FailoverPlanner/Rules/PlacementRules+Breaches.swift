@@ -79,10 +79,14 @@ extension PlacementRules {
         }
         for rule in rules where rule.separates && rule.amounts == nil {
             for vm in rule.vms {
-                guard let mate = groups[vm]?.first(where: { $0 != vm && rule.vms.contains($0) }) else {
+                guard let colocated = groups[vm]?.first(where: { $0 != vm && rule.vms.contains($0) }) else {
                     continue
                 }
-                return .togetherAndApart(vms: [vm, mate], together: names(joining(vm)), apart: names([rule]))
+                return .togetherAndApart(
+                    vms: [vm, colocated],
+                    together: names(joining(vm)),
+                    apart: names([rule])
+                )
             }
         }
         for vm in rules.filter({ $0.kind == .hosts }).flatMap(\.vms) {

@@ -2,6 +2,12 @@ package import ManagerAPI
 package import PoolModel
 
 /// A pool's placement rules and racks, and what they say about one VM on one host.
+///
+/// `HostFitness` makes this immutable value from the pool record, and hands it to `FailoverPlanner`. It does
+/// not know where VMs run; each question brings its `Places`.
+///
+/// A required rule forbids a host, and a preferred one only adds a penalty. VMs that required rules keep
+/// together form one group, also through a chain of rules, and each VM is in one group at most.
 package struct PlacementRules: Sendable {
     /// Where a VM runs or is about to, by its name; it has two hosts while it migrates.
     package typealias Places = (String) -> [HostIndex]
@@ -28,6 +34,7 @@ package struct PlacementRules: Sendable {
     package init(_ rules: [PlacementRule], hosts: [String], racks names: [String?]) {
         (self.rules, self.hosts, rackNames) = (rules, hosts, names)
         guard !rules.isEmpty else { return }
+        precondition(names.count >= hosts.count, "each host has an entry for its rack")
         racks = hosts.indices.map { row in
             names[row] == nil
                 ? HostSet(HostIndex(row)) : HostSet(rows: hosts.indices.filter { names[$0] == names[row] })
@@ -58,8 +65,8 @@ package struct PlacementRules: Sendable {
     /// Why the VM may never run on the host; nil if it may.
     package func obstacle(to vm: String, on row: Int) -> HostObstacle? {
         guard names(vm) else { return nil }
-        for mate in group(of: vm) {
-            for index in byVM[mate] ?? [] where rules[index].isRequired {
+        for colocated in group(of: vm) {
+            for index in byVM[colocated] ?? [] where rules[index].isRequired {
                 if rules[index].kind == .hosts, rules[index].hosts?[hosts[row]] == nil {
                     return .notInRule(rule: rules[index].name)
                 }
@@ -100,10 +107,10 @@ package struct PlacementRules: Sendable {
     /// Why the VM's group keeps it from the host; nil if it does not.
     package func separation(of vm: String, on host: HostIndex, _ places: Places) -> HostObstacle? {
         let placed = group(of: vm).filter { $0 != vm && !places($0).isEmpty }
-        guard let mate = placed.first, !placed.contains(where: { places($0).contains(host) }) else {
+        guard let colocated = placed.first, !placed.contains(where: { places($0).contains(host) }) else {
             return nil
         }
-        return .lacksColocatedVM(vm: mate)
+        return .lacksColocatedVM(vm: colocated)
     }
 
     func domain(of host: HostIndex, in rule: PlacementRule) -> HostSet {

@@ -29,7 +29,7 @@ final class RBDMonitor: Sendable {
     private let changed: @Sendable () -> Void
 
     /// How long a start may rely on a check.
-    private static let startCheckLife = TimeSpan.seconds(5)
+    private static let startCheckIncarnation = TimeSpan.seconds(5)
 
     init(monitor: LibvirtMonitor, changed: @escaping @Sendable () -> Void) throws(SystemError) {
         self.monitor = monitor
@@ -50,8 +50,8 @@ final class RBDMonitor: Sendable {
 
     func track(_ vm: TrackedVM, disks: [RBDDisk]) {
         let former = state.withLock { $0.vms[vm.uuid] }
-        guard former?.disks ?? [] != disks || former?.isWantedOn == !vm.isWantedOn else { return }
-        change { $0.track(vm.uuid, disks: disks, isWantedOn: vm.isWantedOn) }
+        guard former?.disks ?? [] != disks || former?.isDesiredOn == !vm.isDesiredOn else { return }
+        change { $0.track(vm.uuid, disks: disks, isDesiredOn: vm.isDesiredOn) }
         prober.hurry(disks, isUrgent: false)
     }
 
@@ -110,7 +110,7 @@ final class RBDMonitor: Sendable {
         let known = startChecks.withLock { $0[uuid] }.flatMap { $0.request == request ? $0 : nil }
         let startCheck = known ?? StartCheck(request: request, obstacle: asking, checkedAt: .distantPast)
         let age = now - (startCheck.checkedAt ?? now)
-        guard startCheck.obstacle != nil || age > RBDMonitor.startCheckLife else { return }
+        guard startCheck.obstacle != nil || age > RBDMonitor.startCheckIncarnation else { return }
         if age >= .seconds(1), let connection = monitor.connection {
             startChecks.withLock {
                 $0[uuid] = StartCheck(request: request, obstacle: startCheck.obstacle ?? asking)

@@ -46,7 +46,7 @@ package struct RBDState: Sendable {
     }
 
     /// By UUID; only the VMs that have RBD disks.
-    package private(set) var vms: [String: (disks: [RBDDisk], isWantedOn: Bool)] = [:]
+    package private(set) var vms: [String: (disks: [RBDDisk], isDesiredOn: Bool)] = [:]
     /// This host's address as Ceph sees it.
     package private(set) var ip: String?
     /// By UUID: the watchers that were there before the VM's last start on this host.
@@ -61,8 +61,8 @@ package struct RBDState: Sendable {
 
     package init() {}
 
-    package mutating func track(_ uuid: String, disks: [RBDDisk], isWantedOn: Bool) {
-        vms[uuid] = disks.isEmpty ? nil : (disks, isWantedOn)
+    package mutating func track(_ uuid: String, disks: [RBDDisk], isDesiredOn: Bool) {
+        vms[uuid] = disks.isEmpty ? nil : (disks, isDesiredOn)
     }
 
     package mutating func keep(_ uuids: Set<String>) {
@@ -94,7 +94,7 @@ package struct RBDState: Sendable {
             // Probe often during an outage, so that its end is seen before any host acts on it.
             let isUrgent = check.error?.isLoss == true || runs[uuid]?.run.hasDiskError == true
             let isFlawed = check.error != nil || check.missingRight != nil
-            return vm.isWantedOn ? (isUrgent ? 2 : 10) : (isFlawed ? 30 : 300)
+            return vm.isDesiredOn ? (isUrgent ? 2 : 10) : (isFlawed ? 30 : 300)
         }
         return .seconds(pauses.min() ?? 300)
     }

@@ -66,7 +66,7 @@ final class CounterStore: Sendable {
     /// How long an unused file stays, because other hosts may still have an older pool record.
     private static let keepTime = TimeSpan.seconds(600)
 
-    init(hostName: String) { prefix = CounterStore.digits(TrialTimes.hash(hostName) >> 20, 4) }
+    init(hostName: String) { prefix = CounterStore.digits(TestFailoverTimes.hash(hostName) >> 20, 4) }
 
     private static func digits(_ number: UInt64, _ count: Int) -> String {
         String(String(number | 1 << 63, radix: 32).suffix(count))

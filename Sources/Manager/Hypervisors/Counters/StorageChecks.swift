@@ -45,7 +45,7 @@ struct StorageChecks: Sendable {
             counters.release(vm.uuid)
             guard !vm.hookProvidesDisks else { return (.passed, nil) }
             // A VM that has just entered the pool runs before the record says so.
-            let isWaiting = vm.isWantedOn && vm.homes?.order ?? 0 != 0 && activity.ranUntil(vm.uuid) != .max
+            let isWaiting = vm.isDesiredOn && vm.homes?.order ?? 0 != 0 && activity.ranUntil(vm.uuid) != .max
             let result = result(of: vm, placed)
             // Leave the short wait for late writes to the start, because this result stands for seconds.
             let changing =
@@ -106,7 +106,7 @@ struct StorageChecks: Sendable {
             }
             if let recorded = vm.homes?.files[name] {
                 if recorded.isCounterStale == true { result = result.and(.unknown(.noCounter(disk: name))) }
-            } else if vm.isWantedOn, DiskFile.home(of: path) != nil {
+            } else if vm.isDesiredOn, DiskFile.home(of: path) != nil {
                 // The VM's host is about to say which file that is.
                 result = result.and(.unknown(.pending))
             }
@@ -169,7 +169,7 @@ struct StorageChecks: Sendable {
                 knowledge.vms[$0]?.homes?.files ?? [:]
             }
             let neighbour = others.first { other, file in
-                file.counter != nil && DiskImages.folder(of: other) == DiskImages.folder(of: name)
+                file.counter != nil && DiskImages.directory(of: other) == DiskImages.directory(of: name)
                     && DiskImages.directory(ofImage: other)?.path == directory
             }
             return neighbour?.value.counter.flatMap { CounterFile(directory: directory, id: $0) }.map {

@@ -55,27 +55,29 @@ struct DiskCopier {
     // MARK: Planning
 
     func plan(_ knowledge: () -> DiskKnowledge) throws -> [DiskMove.Copy] {
-        let (folder, domain) = (try TargetFolder(move.request, connection), try domain())
-        try folder?.requireShared(with: move.witnesses)
+        let (directory, domain) = (try TargetDirectory(move.request, connection), try domain())
+        try directory?.requireShared(with: move.witnesses)
         try requireNoHistory()
         if !isLive { try requireCurrentDisks(of: domain, knowledge()) }
         let disks = try domain.disksToMove(move.request.devices).filter { disk in
             try !move.settledDisks.contains(disk.name ?? "")
-                && image(of: disk)?.chain().allSatisfy { DiskImages.folder(of: $0.path) == folder?.path }
+                && image(of: disk)?.chain().allSatisfy {
+                    DiskImages.directory(of: $0.path) == directory?.path
+                }
                     != true
         }
         guard !disks.isEmpty else {
-            throw DiskMoveError("the VM's disks are in \(folder?.path ?? "such a mirror") already")
+            throw DiskMoveError("the VM's disks are in \(directory?.path ?? "such a mirror") already")
         }
         try requireStored(disks)
-        let sizes = try disks.map { try neededBytes(for: $0, isWhole: folder == nil) }
-        try folder?.requireRoom(bytes: sizes.reduce(0, +))
+        let sizes = try disks.map { try neededBytes(for: $0, isWhole: directory == nil) }
+        try directory?.requireRoom(bytes: sizes.reduce(0, +))
         return try disks.enumerated().map { index, disk in
             let path =
-                folder?.file(for: disk, of: domain.name) ?? DRBD.path(drawn: Int(move.request.id) + index)
+                directory?.file(for: disk, of: domain.name) ?? DRBD.path(drawn: Int(move.request.id) + index)
             guard !SmallFile.exists(path) else { throw DiskMoveError("\(path) exists already") }
             var copy = DiskMove.Copy(device: disk.target, from: disk.name ?? "", to: path)
-            (copy.modified, copy.bytes) = (try modified(disk), folder == nil ? sizes[index] : nil)
+            (copy.modified, copy.bytes) = (try modified(disk), directory == nil ? sizes[index] : nil)
             return copy
         }
     }
@@ -86,7 +88,7 @@ struct DiskCopier {
         try checks.activateDisks(of: domain.name)
         if let wrong = checks.wrongDisk(knowledge) { throw DiskMoveError("the host \(wrong)") }
         if let hold = checks.placed.leftDisk(knowledge) ?? checks.hold(knowledge) {
-            throw DiskMoveError("the VM's disks are in doubt: \(hold)")
+            throw DiskMoveError("the VM is blocked: \(hold)")
         }
     }
 
@@ -138,7 +140,8 @@ struct DiskCopier {
                 try WholeFile.rename(copy.draft, to: copy.to)
             } else if !disk.isCopied(to: copy.to) {
                 // libvirt would follow a link.
-                if Folder.target(ofLink: copy.to) != nil && !copy.isMirror || Descriptor.isUntrusted(copy.to)
+                if Directory.target(ofLink: copy.to) != nil && !copy.isMirror
+                    || Descriptor.isUntrusted(copy.to)
                 {
                     throw DiskMoveError("somebody has put a link at \(copy.to); check who can write there")
                 }
@@ -163,7 +166,7 @@ struct DiskCopier {
             let disk = try source(of: copy, in: domain)
             guard disk.isCopied(to: copy.to) else {
                 throw DiskMoveError(
-                    "the copy to \(copy.to) has broken off; check that storage and its free room"
+                    "the copy to \(copy.to) has broken off; check that storage and its free space"
                 )
             }
             return disk.tree["mirror"]?.attributes["ready"]
@@ -176,7 +179,7 @@ struct DiskCopier {
             try Descriptor.open(copy.to, copy.isMirror ? .read : [.read, .noFollow, .regular]).sync(
                 path: copy.to
             )
-            try WholeFile.sync(DiskImages.folder(of: copy.to))
+            try WholeFile.sync(DiskImages.directory(of: copy.to))
         }
     }
 
@@ -230,8 +233,8 @@ struct DiskCopier {
         for copy in move.copies where !move.keepsCopies && !used.contains(copy) && !copy.isMirror {
             try [copy.draft, copy.to].forEach(SmallFile.remove)
         }
-        if let folder = try? TargetFolder(move.request, connection) {
-            move.witnesses.forEach(folder.removeTestFile)
+        if let directory = try? TargetDirectory(move.request, connection) {
+            move.witnesses.forEach(directory.removeTestFile)
         }
         // The lookup makes libvirt list the new files.
         if case .pool(let pool) = move.request.target, let name = used.first?.to.split(separator: "/").last {

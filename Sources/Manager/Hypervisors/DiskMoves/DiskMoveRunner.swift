@@ -34,7 +34,7 @@ final class DiskMoveRunner: Sendable {
         step.withLock { $0 = nil }
         queue.add { [self] in
             guard let connection = monitor.connection else { return }
-            (try? TargetFolder(first.request, connection))?.removeTestFile(of: host)
+            (try? TargetDirectory(first.request, connection))?.removeTestFile(of: host)
         }
         queue.close()
     }
@@ -68,7 +68,7 @@ final class DiskMoveRunner: Sendable {
         let copier = DiskCopier(move: move, connection: connection)
         do {
             switch move.stage {
-            case .checking: try TargetFolder(move.request, connection)?.writeTestFile(of: host)
+            case .checking: try TargetDirectory(move.request, connection)?.writeTestFile(of: host)
             case .planning: result.copies = try copier.plan { inspector.knowledge(connection) }
             case .copying:
                 var time = RemainingTime()

@@ -150,7 +150,8 @@ extension DomainXML {
         return found
     }
 
-    /// Whether the device may migrate; `StartChecks.virtiofsObstacle` judges shared folders for each host.
+    /// Whether the device may migrate; `StartChecks.virtiofsObstacle` judges shared directories for each
+    /// host.
     private static func mayMigrate(_ device: XMLTree) -> Bool {
         migratable.contains(device.name) || device["driver"]?.attributes["type"] == "virtiofs"
             || device.name == "hostdev" && device["source"]?.attributes["missing"] == "yes"

@@ -1,13 +1,13 @@
 /// One thing that a domain needs of its host, and that is cheap to look for.
 package enum HostNeed: Hashable, Sendable {
-    /// A file, folder or socket that must exist.
+    /// A file, directory or socket that must exist.
     case path(String)
     /// The emulator must be able to open the disk. With `isRelabeled`, libvirt may change its owner for that.
     case disk(String, isWritten: Bool, isRelabeled: Bool)
     /// Overlays of this disk can hold the start.
     case overlays(of: String)
-    /// A folder in which the emulator makes a file or socket.
-    case folder(String)
+    /// A directory in which the emulator makes a file or socket.
+    case directory(String)
     /// One file, or two with the endings `.in` and `.out`.
     case pipe(String, isRelabeled: Bool)
     case emulator(String)
@@ -99,12 +99,12 @@ extension DomainXML {
             .max()
     }
 
-    /// Files and folders that must exist at the domain's start, apart from `storages`.
+    /// Files and directories that must exist at the domain's start, apart from `storages`.
     private var pathNeeds: [HostNeed] {
         var files: [String?] = tree.all("sysinfo").flatMap(\.children).map { $0.attributes["file"] }
         files += ((tree["os"]?["acpi"]?.children ?? []) + (tree["os"]?.all("shim") ?? [])).map(\.text.trimmed)
         files += (tree["blkiotune"]?.children ?? []).map { $0["path"]?.text.trimmed }
-        // The emulator makes these, in a folder that must exist.
+        // The emulator makes these, in a directory that must exist.
         var made: [String?] = consoles.map { $0["listen"]?.attributes["socket"] ?? $0.attributes["socket"] }
         for device in allDevices {
             let source = device["source"]?.attributes ?? [:]
@@ -145,14 +145,18 @@ extension DomainXML {
             default: break
             }
         }
-        let folders = made.compactMap(\.self).map { String($0[..<($0.lastIndex(of: "/") ?? $0.startIndex)]) }
-        // Leave out the folders that libvirt makes itself.
+        let directories = made.compactMap(\.self).map {
+            String($0[..<($0.lastIndex(of: "/") ?? $0.startIndex)])
+        }
+        // Leave out the directories that libvirt makes itself.
         let own = [
             "/run/libvirt/", "/var/run/libvirt/", "/var/lib/libvirt/qemu/channel",
             "/var/lib/libvirt/qemu/domain-",
         ]
         return files.compactMap(\.self).filter { $0.hasPrefix("/") }.map(HostNeed.path) + pipes
-            + folders.filter { $0.hasPrefix("/") && !own.contains(where: $0.hasPrefix) }.map(HostNeed.folder)
+            + directories.filter { $0.hasPrefix("/") && !own.contains(where: $0.hasPrefix) }.map(
+                HostNeed.directory
+            )
     }
 
     /// Whether the domain's UEFI variables exist already, so that no template is needed.

@@ -10,8 +10,8 @@ extension DomainXML {
         return backends.filter { $0.attributes["type"] == "emulator" }.map { backend in
             let (isOld, own) = (backend.attributes["version"] == "1.2", backend["source"]?.attributes ?? [:])
             if own["type"] == "file", let path = own["path"] { return path }
-            let folder = own["path"] ?? "/var/lib/libvirt/swtpm/\(uuid)/\(isOld ? "tpm1.2" : "tpm2")"
-            return folder + (isOld ? "/tpm-00.permall" : "/tpm2-00.permall")
+            let directory = own["path"] ?? "/var/lib/libvirt/swtpm/\(uuid)/\(isOld ? "tpm1.2" : "tpm2")"
+            return directory + (isOld ? "/tpm-00.permall" : "/tpm2-00.permall")
         }
     }
 
@@ -20,7 +20,8 @@ extension DomainXML {
         tree["os"]?["varstore"].map { $0.attributes["path"] ?? "/var/lib/libvirt/qemu/varstore/\(name).json" }
     }
 
-    /// The folders and files besides disks that hold the domain's data, and so must be the same on all hosts.
+    /// The directories and files besides disks that hold the domain's data, and so must be the same on all
+    /// hosts.
     var sharedData: [String] {
         allDevices.compactMap { device in
             switch device.name {

@@ -1,4 +1,11 @@
 /// The parts of a libvirt domain definition that Holdfast needs.
+///
+/// This immutable value is parsed from libvirt's XML, or from the text in the pool record, on whichever
+/// thread needs it. Its extensions derive the `GuestNeeds`, the disks, and what the host must have. None of
+/// them does I/O; `StartChecks` compares the result with the host.
+///
+/// Every value has a name, a valid UUID and a memory size. `tree` keeps the elements that Holdfast does not
+/// know, and lacks those that `RecordedDomain` adds.
 package struct DomainXML: Hashable, Sendable {
     package let name: String
     /// The domain's identity, the same on every host; in lower case, as libvirt writes it.

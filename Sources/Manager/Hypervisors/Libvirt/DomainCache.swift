@@ -13,7 +13,7 @@ struct DomainCache {
     /// What libvirt has said about one domain.
     private struct Reading: Sendable {
         /// Taken before the first question; nil if the reading must be repeated.
-        var stamp: LibvirtFolders.Stamp?
+        var stamp: LibvirtDirectories.Stamp?
         var at = MonotonicInstant.distantPast
         var texts: DomainTexts?
         var stored: StoredDomain?
@@ -31,7 +31,7 @@ struct DomainCache {
     private let refresh: @Sendable () -> Void
     private let awaited = Awaited()
     private var readings: [String: Reading] = [:]
-    private var running: [String: (stamp: LibvirtFolders.Stamp?, domain: LibvirtDomain)] = [:]
+    private var running: [String: (stamp: LibvirtDirectories.Stamp?, domain: LibvirtDomain)] = [:]
 
     /// How long a guest whose emulator hangs can delay the list; it does so only once.
     private static let readingLimit = TimeSpan.seconds(2)
@@ -56,7 +56,7 @@ struct DomainCache {
         let old = readings.filter { begun - $0.value.at > Self.sweepAge }.sorted { $0.value.at < $1.value.at }
         let doubted = named.union(old.prefix(Self.sweepCount).map(\.key))
         for uuid in doubted { readings[uuid]?.stamp = nil }
-        var stamps: [String: LibvirtFolders.Stamp] = [:]
+        var stamps: [String: LibvirtDirectories.Stamp] = [:]
         let domains = try connection.domains { uuid, name, id in
             answered()
             stamps[uuid] = stamp(of: name, id: id)
@@ -87,15 +87,16 @@ struct DomainCache {
         return LibvirtSnapshot(begun: begun, domains: domains, texts: texts, stored: stored)
     }
 
-    private func stamp(of name: String, id: Int32? = nil) -> LibvirtFolders.Stamp? {
+    private func stamp(of name: String, id: Int32? = nil) -> LibvirtDirectories.Stamp? {
         var stamp = address.runDirectory.flatMap {
-            address.folders?.stamp(of: name, id: id, runDirectory: $0)
+            address.directories?.stamp(of: name, id: id, runDirectory: $0)
         }
         if id != nil, let pid = emulator.pid(of: name) { stamp?.descriptors = OpenFile.numbers(of: pid) }
         return stamp
     }
 
-    private func reading(of uuid: String, _ defined: KnownDomain?, _ stamp: LibvirtFolders.Stamp?) -> Reading
+    private func reading(of uuid: String, _ defined: KnownDomain?, _ stamp: LibvirtDirectories.Stamp?)
+        -> Reading
     {
         var former = readings[uuid] ?? Reading()
         let (connection, awaited, refresh, isRunning) = (connection, awaited, refresh, running[uuid] != nil)
@@ -129,7 +130,7 @@ struct DomainCache {
         _ uuid: String,
         _ defined: KnownDomain?,
         _ emulator: Emulator?,
-        _ stamp: LibvirtFolders.Stamp?,
+        _ stamp: LibvirtDirectories.Stamp?,
         _ former: Reading,
         _ connection: LibvirtConnection,
         _ refresh: () -> Void

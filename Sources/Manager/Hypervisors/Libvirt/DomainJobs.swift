@@ -5,18 +5,18 @@ import ManagerAPI
 ///
 /// No event announces them, but libvirt notes each in its status file of the domain.
 struct DomainJobs: Sendable {
-    private let folder: String?
+    private let directory: String?
     /// By UUID.
     private var known: [String: (modified: Int64?, job: GuestJob?)] = [:]
 
-    init(folder: String?) { self.folder = folder }
+    init(directory: String?) { self.directory = directory }
 
     /// The jobs of these running domains, by UUID.
     mutating func read(_ domains: [LibvirtDomain]) -> [String: GuestJob] {
-        guard let folder else { return [:] }
+        guard let directory else { return [:] }
         let former = exchange(&known, with: [:])
         for domain in domains {
-            let path = "\(folder)/\(domain.name).xml"
+            let path = "\(directory)/\(domain.name).xml"
             let modified = try? FileStatus.of(path).modified
             if let old = former[domain.uuid], old.modified == modified {
                 known[domain.uuid] = old

@@ -15,7 +15,7 @@ enum DomainLog: Equatable {
     /// libvirt could not have written a line.
     case unusable
 
-    private static let folder = "/var/log/libvirt/qemu"
+    private static let directory = "/var/log/libvirt/qemu"
     private static let tailBytes = 256 << 10
 
     /// Reads the lines from `since` on, in seconds since 1970.
@@ -52,9 +52,9 @@ enum DomainLog: Equatable {
 
     init(of name: String, uuid: String, since: Int64) {
         // virtlogd and logrotate move the older lines to these files.
-        let parts = [".1", ".0", ""].map { DomainLog.tail(of: "\(DomainLog.folder)/\(name).log\($0)") }
+        let parts = [".1", ".0", ""].map { DomainLog.tail(of: "\(DomainLog.directory)/\(name).log\($0)") }
         self.init(text: parts.joined(separator: "\n"), uuid: uuid, since: since)
-        if self == .silent, (try? Folder.freeBytes(at: DomainLog.folder)) ?? 0 == 0 { self = .unusable }
+        if self == .silent, (try? Directory.freeBytes(at: DomainLog.directory)) ?? 0 == 0 { self = .unusable }
     }
 
     private static func tail(of path: String) -> String {

@@ -71,7 +71,7 @@ struct DomainFiles {
 
     func names() throws(HypervisorError) -> [String] {
         do {
-            let all = try Folder.names(in: directory)
+            let all = try Directory.names(in: directory)
             return all.filter { $0.hasSuffix(".domain") && !$0.hasPrefix(".") }.map { String($0.dropLast(7)) }
                 .sorted()
         } catch {

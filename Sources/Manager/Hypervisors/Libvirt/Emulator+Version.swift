@@ -11,7 +11,7 @@ extension Emulator {
         var byInode: [UInt64: [Int]] = [:]
         return domains().compactMap { process(of: $0) }.reduce(into: [:]) { found, process in
             let path = "/proc/\(process.pid)/exe"
-            let target = Folder.target(ofLink: path)
+            let target = Directory.target(ofLink: path)
             guard target?.hasSuffix(" (deleted)") == true, let inode = try? FileStatus.of(path).inode else {
                 return
             }

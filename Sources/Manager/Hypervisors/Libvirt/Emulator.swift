@@ -27,8 +27,8 @@ struct Emulator {
     /// Each domain has `NAME.xml` and `NAME.pid`. A lone pid file belongs to libvirt or a helper.
     func domains() -> [String] {
         guard let runDirectory else { return [] }
-        let files = (try? Folder.names(in: runDirectory)) ?? []
-        return files.filter { $0.hasSuffix(".xml") && $0 != StandIn.name + ".xml" }.map {
+        let files = (try? Directory.names(in: runDirectory)) ?? []
+        return files.filter { $0.hasSuffix(".xml") && $0 != TestVM.name + ".xml" }.map {
             String($0.dropLast(4))
         }.sorted()
     }
@@ -48,7 +48,7 @@ struct Emulator {
         guard let guestCgroup, !holds(process.pid, guestCgroup) else { return }
         let own = guestCgroup + "/" + uuid
         do {
-            try Folder.make(own)
+            try Directory.make(own)
             // The kernel moves a process with all its threads.
             try SmallFile.set(own + "/cgroup.procs", to: "\(process.pid)")
         } catch {
@@ -66,9 +66,9 @@ struct Emulator {
         if members.split(separator: 10).contains(where: { String(decoding: $0, as: UTF8.self) == "\(pid)" }) {
             return true
         }
-        let inside = (try? Folder.names(in: cgroup)) ?? []
-        return inside.map { cgroup + "/" + $0 }.contains { folder in
-            SmallFile.exists(folder + "/cgroup.procs") && holds(pid, folder)
+        let inside = (try? Directory.names(in: cgroup)) ?? []
+        return inside.map { cgroup + "/" + $0 }.contains { directory in
+            SmallFile.exists(directory + "/cgroup.procs") && holds(pid, directory)
         }
     }
 
@@ -84,9 +84,9 @@ struct Emulator {
     /// Any account can give a process such a command line, to keep the VM from restarting elsewhere. So
     /// only those count that run as root, as the emulators' account, or in the guest cgroup.
     func processes(uuid: String) -> [ProcessIdentity] {
-        let pids = ((try? Folder.names(in: "/proc")) ?? []).compactMap { Int32($0) }
+        let pids = ((try? Directory.names(in: "/proc")) ?? []).compactMap { Int32($0) }
         let found = pids.compactMap { Emulator.process($0, uuid: uuid) }
-        guard let guestCgroup, let account = LibvirtFolders.emulatorUser else { return found }
+        guard let guestCgroup, let account = LibvirtDirectories.emulatorUser else { return found }
         return found.filter {
             [0, account, nil].contains(ProcessIdentity.user(of: $0.pid)) || holds($0.pid, guestCgroup)
         }

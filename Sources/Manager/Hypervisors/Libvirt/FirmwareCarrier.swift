@@ -23,7 +23,7 @@ final class FirmwareCarrier: Sendable {
         var jobs: [Job: Int] = [:]
         /// When the last complete pass began.
         var passedAt = MonotonicInstant.distantPast
-        var sentences: [String] = []
+        var messages: [String] = []
         /// When the copy under way began, until it is found to hang.
         var copyingSince: MonotonicInstant?
         var outdated: [String: Int] = [:]
@@ -91,7 +91,7 @@ final class FirmwareCarrier: Sendable {
         }
     }
 
-    func consumeMessages() -> [String] { shared.withLock { exchange(&$0.sentences, with: []) } }
+    func consumeMessages() -> [String] { shared.withLock { exchange(&$0.messages, with: []) } }
 
     private func carry(_ file: FirmwareFile, _ former: Progress?, recorded: Int) -> Progress? {
         guard let modified = try? FileStatus.of(file.path).modified,
@@ -117,7 +117,7 @@ final class FirmwareCarrier: Sendable {
             // A higher serial tells every host that the copy is stale.
             progress.serial += 1
             shared.withLock {
-                $0.sentences.append("\(file.path) cannot be copied (\(failure)); check guest-state-directory")
+                $0.messages.append("\(file.path) cannot be copied (\(failure)); check guest-state-directory")
             }
         }
         if file.ownSerial < progress.serial, (try? file.stamp(progress.serial)) != nil { stamped(file.uuid) }

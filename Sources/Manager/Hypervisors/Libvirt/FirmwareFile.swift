@@ -11,7 +11,7 @@ import StorageAccess
 struct FirmwareFile: Hashable, Sendable {
     let path: String
     let uuid: String
-    /// The folders for copies: this host's own, then the pool's shared one.
+    /// The directories for copies: this host's own, then the pool's shared one.
     let stores: [String]
     var isTPM = false
 
@@ -50,21 +50,21 @@ struct FirmwareFile: Hashable, Sendable {
 
     /// Puts the newest copy in place, unless the file is as new.
     ///
-    /// The replaced file is kept in the same folder.
+    /// The replaced file is kept in the same directory.
     func restore() throws(SystemError) {
         guard let copy = newestCopy, copy.serial > ownSerial else { return }
         let content = Array(try FirmwareFile.read(copy.path, .noFollow).drop { $0 != 10 }.dropFirst())
-        let folder = DiskImages.folder(of: path)
-        // Make missing folders that swtpm's user can enter, whatever this process's umask is.
-        for level in sequence(first: folder, next: DiskImages.folder).prefix(while: {
+        let directory = DiskImages.directory(of: path)
+        // Make missing directories that swtpm's user can enter, whatever this process's umask is.
+        for level in sequence(first: directory, next: DiskImages.directory).prefix(while: {
             !$0.isEmpty && DiskImages.isMissing($0)
         }).reversed() {
-            try? Folder.makeNew(level, permissions: 0o711)
+            try? Directory.makeNew(level, permissions: 0o711)
         }
         if let former = try? FirmwareFile.read(path) {
-            try WholeFile.write([former], as: name + ".replaced", in: folder)
+            try WholeFile.write([former], as: name + ".replaced", in: directory)
         }
-        try WholeFile.write([content], as: name, in: folder)
+        try WholeFile.write([content], as: name, in: directory)
         try stamp(copy.serial)
     }
 
@@ -72,7 +72,7 @@ struct FirmwareFile: Hashable, Sendable {
         try WholeFile.write(
             [Array("\(serial)\n".utf8)],
             as: name + ".holdfast",
-            in: DiskImages.folder(of: path)
+            in: DiskImages.directory(of: path)
         )
     }
 

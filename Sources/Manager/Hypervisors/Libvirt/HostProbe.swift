@@ -63,7 +63,7 @@ struct HostProbe: Sendable {
         switch need {
         case .path(let path):
             let isMissing = DiskImages.isMissing(path) && !StartChecks.isVolume(path)
-            // Note the inode, because a mount can put another folder at the path.
+            // Note the inode, because a mount can put another directory at the path.
             let stamp = (try? FileStatus.of(path)).map { status in
                 let below = status.kind == .block ? DiskFile.home(of: path)?.below : nil
                 return "\(DiskFile.Key(status))" + (below?.joined() ?? "")
@@ -76,7 +76,7 @@ struct HostProbe: Sendable {
             return Outcome(
                 stamp: DiskImages.overlays(of: path, among: overlays.candidates).map(\.path).joined()
             )
-        case .folder(let path):
+        case .directory(let path):
             let denial = HostProbe.denial(of: path, .write)?.name
             if denial == "EROFS" { return Outcome(obstacle: .readOnlyPath(path: path)) }
             return lacking(denial == "ENOENT", .missingPath(path: path))
@@ -146,7 +146,7 @@ struct HostProbe: Sendable {
         }
         // libvirt notes the owner in an attribute (findings/serial-pipe-needs-a-writable-folder.sh).
         let isWritten = isRelabeled && changesOwners && settings["remember_owner"] != "0"
-        return isWritten ? outcome(of: .folder(DiskImages.folder(of: path))) : Outcome()
+        return isWritten ? outcome(of: .directory(DiskImages.directory(of: path))) : Outcome()
     }
 
     private func disk(_ path: String, isWritten: Bool, isRelabeled: Bool) -> Outcome {
@@ -163,13 +163,14 @@ struct HostProbe: Sendable {
         return Outcome(obstacle: obstacle, stamp: "\(DiskFile.Key(status))")
     }
 
-    /// Why access is denied, ignoring folders that `ProtectSystem` makes read-only for this process alone.
+    /// Why access is denied, ignoring directories that `ProtectSystem` makes read-only for this process
+    /// alone.
     private static func denial(of path: String, _ use: Account.Use, to account: Account? = nil)
         -> SystemError?
     {
         let error = (account ?? Account(user: 0, group: 0)).refusal(toUse: path, use)
         guard error?.name == "EROFS" else { return error }
-        let top = Folder.resolved(path).split(separator: "/").first
+        let top = Directory.resolved(path).split(separator: "/").first
         return ["usr", "etc", "boot", "efi"].contains(top) ? nil : error
     }
 
@@ -178,7 +179,8 @@ struct HostProbe: Sendable {
         guard let error = HostProbe.denial(of: path, isWritten ? .write : .read, to: account) else {
             return nil
         }
-        // Allow for libvirt's change of the file's owner, which needs root's access and skips the folders.
+        // Allow for libvirt's change of the file's owner, which needs root's access and skips the
+        // directories.
         if changesOwners, isRelabeled, account.refusal(toUse: path, .reach) == nil,
             HostProbe.denial(of: path, .write) == nil
         {
@@ -220,7 +222,7 @@ struct HostProbe: Sendable {
 
     private static func obstacle(of device: HostDevice) -> HostObstacle? {
         func hasUSB(_ files: [String], _ numbers: [Int], radix: Int) -> Bool {
-            ((try? Folder.names(in: "/sys/bus/usb/devices")) ?? []).contains { name in
+            ((try? Directory.names(in: "/sys/bus/usb/devices")) ?? []).contains { name in
                 let texts = files.compactMap { SmallFile.firstLine(of: "/sys/bus/usb/devices/\(name)/\($0)") }
                 return texts.map { Int($0, radix: radix) } == numbers
             }
@@ -267,8 +269,8 @@ struct HostProbe: Sendable {
     /// The program of the first description with this type (QEMU's docs/interop/vhost-user.json).
     static func vhostUserProgram(type: String) -> String? {
         struct Description: Decodable { let type, binary: String }
-        let paths = ["/etc/qemu/vhost-user", "/usr/share/qemu/vhost-user"].flatMap { folder in
-            ((try? Folder.names(in: folder)) ?? []).sorted().map { folder + "/" + $0 }
+        let paths = ["/etc/qemu/vhost-user", "/usr/share/qemu/vhost-user"].flatMap { directory in
+            ((try? Directory.names(in: directory)) ?? []).sorted().map { directory + "/" + $0 }
         }
         return paths.compactMap {
             try? JSONDecoder().decode(Description.self, from: Data(SmallFile.read($0)))

@@ -9,17 +9,17 @@ import StorageAccess
 struct Housekeeping {
     let uuid: String
     let connection: LibvirtConnection
-    let folders: LibvirtFolders?
+    let directories: LibvirtDirectories?
 
     /// Saves what libvirt stores; returns where, or nil if there is nothing to save.
     @discardableResult
     func save() throws(LibvirtError) -> String? {
-        guard let folders, try connection.definedDomains().contains(where: { $0.uuid == uuid }),
+        guard let directories, try connection.definedDomains().contains(where: { $0.uuid == uuid }),
             var copy = RecordedDomain(text: try connection.text(of: uuid, .stored))
         else { return nil }
         copy.set(try connection.history(of: uuid))
         do throws(SystemError) {
-            return try folders.save(copy.text, of: uuid)
+            return try directories.save(copy.text, of: uuid)
         } catch {
             throw LibvirtError(.refused, "its old definition cannot be saved: \(error)")
         }

@@ -7,6 +7,15 @@ import StorageAccess
 import Synchronization
 
 /// Checks in the background whether this host could start each VM of the pool.
+///
+/// `LibvirtDriver` owns it, and says on the manager's main thread which VMs to track. Inspections run on the
+/// threads of a `Prober`, one for each set of shared file systems, so a hung mount holds up only its own VMs.
+/// `StartChecks` and `StorageChecks` do the checks. `NeedMonitor` watches what many VMs share, and asks for a
+/// new inspection when that changes.
+///
+/// One mutex guards the results, and is never held during I/O. A result is stored only if the VM has not
+/// changed meanwhile, and only tracked VMs have one. Each has its time, so the manager can tell when it is
+/// overdue.
 final class Inspector: Sendable {
     private enum Subject: Hashable {
         case vm(uuid: String)
@@ -143,15 +152,16 @@ final class Inspector: Sendable {
         return inspection
     }
 
-    /// The results by UUID; `failedTrials` has libvirt's message for each VM whose trial has failed.
+    /// The results by UUID; `failedTestFailovers` has libvirt's message for each VM whose test failover has
+    /// failed.
     ///
     /// An inspection stays current for as long as `NeedMonitor` finds the same, and none is due.
-    func checks(failedTrials: [String: String]) -> [String: DriverChecks.VM] {
+    func checks(failedTestFailovers: [String: String]) -> [String: DriverChecks.VM] {
         let (findings, dueSince) = shared.withLock { ($0.findings, $0.dueSince) }
         let (compared, ofRBD) = (needMonitor.comparedAt, rbd.state.withLock { $0.obstacles })
         return findings.reduce(into: [:]) { all, item in
             let (uuid, found) = item
-            let others = [ofRBD[uuid], failedTrials[uuid].map { .testFailoverFailed(error: $0) }]
+            let others = [ofRBD[uuid], failedTestFailovers[uuid].map { .testFailoverFailed(error: $0) }]
             let obstacles = found.obstacles + others.compactMap(\.self)
             func result(_ kinds: [CheckKind?], comparedAt: MonotonicInstant) -> DriverChecks.Dated {
                 let obstacle = obstacles.first { kinds.contains($0.check) }
@@ -193,7 +203,7 @@ final class Inspector: Sendable {
     }
 
     func track(_ vms: [TrackedVM], disks: PoolDisks) {
-        let waiting = Set(vms.filter(\.isWantedOn).map(\.uuid)).subtracting(disks.ordered)
+        let waiting = Set(vms.filter(\.isDesiredOn).map(\.uuid)).subtracting(disks.ordered)
         let uuids = Set(vms.map(\.uuid))
         needMonitor.track(uuids, waiting: waiting)
         rbd.keep(uuids)
@@ -227,11 +237,12 @@ final class Inspector: Sendable {
                 }
             }
             shared.reportRawFiles()
+            precondition(shared.findings.keys.allSatisfy(uuids.contains), "only tracked VMs have results")
             return changed
         }
         prober.track(shared.withLock { $0.subjects })
         // VMs that should run come first.
-        prober.hurry(changed.filter(\.isWantedOn).map { .vm(uuid: $0.uuid) })
+        prober.hurry(changed.filter(\.isDesiredOn).map { .vm(uuid: $0.uuid) })
         prober.hurry(changed.map { .vm(uuid: $0.uuid) } + [.unmanagedGuests], isUrgent: false)
     }
 
@@ -270,7 +281,7 @@ final class Inspector: Sendable {
                 $0.diskPaths(volumes: StartChecks(domain: $0, connection: connection).volumes())
             }.filter { $0.isRaw && $0.path.hasPrefix("/") }.map {
                 // The real path of a device differs between hosts.
-                (try? FileStatus.of($0.path))?.kind == .regular ? Folder.resolved($0.path) : $0.path
+                (try? FileStatus.of($0.path))?.kind == .regular ? Directory.resolved($0.path) : $0.path
             }
         }
         record(rawFiles: raw ?? [], of: uuid)
@@ -485,7 +496,7 @@ final class Inspector: Sendable {
             shared.inspection.record(vm.uuid, conditions: conditions)
         }
         guard changing == nil else { return .seconds(1) }
-        guard vm.isWantedOn else { return isFit ? nil : Inspector.interval }
+        guard vm.isDesiredOn else { return isFit ? nil : Inspector.interval }
         return isFit ? Inspector.interval : Inspector.retryInterval
     }
 }

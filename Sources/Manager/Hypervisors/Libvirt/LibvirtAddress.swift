@@ -8,7 +8,7 @@ package struct LibvirtAddress: Sendable {
     package var migrationURI: String
 
     /// Nil where this process does not see libvirt's files; no hook asks the manager then.
-    package var folders: LibvirtFolders?
+    package var directories: LibvirtDirectories?
 
     package init(uri: String, runDirectory: String? = "/run/libvirt/qemu", migrationURI: String) {
         self.uri = uri

@@ -84,7 +84,7 @@ extension LibvirtDriver {
         run.isAwaited = true
         run.changedAt = now
         let (answers, monitor, uuid, orderID) = (answers, monitor, record.uuid, record.orderID)
-        let work = Housekeeping(uuid: uuid, connection: connection, folders: self.address.folders)
+        let work = Housekeeping(uuid: uuid, connection: connection, directories: self.address.directories)
         let (recorded, media, emulator) = (snapshot?.stored[uuid]?.history, media, emulator)
         queue.add {
             var failure: LibvirtError?
@@ -177,7 +177,7 @@ extension LibvirtDriver {
         let sockets = MigrationSockets(
             pid: process.pid,
             destination: run.destination,
-            diskServers: lives[run.record.uuid]?.state?.diskServers ?? [],
+            diskServers: liveDomains[run.record.uuid]?.state?.diskServers ?? [],
             hasNetworkDisk: run.record.routes.usesSockets
         )
         // Use a new thread: the queues can be full of calls that wait for this emulator.

@@ -13,7 +13,7 @@ extension LibvirtDriver {
             peers[address]?.set(polls: polling.contains(address))
         }
         let now = clock.now()
-        peerLives = peerLives.filter { now - $0.value.askedAt < .seconds(10) }
+        peerDomains = peerDomains.filter { now - $0.value.askedAt < .seconds(10) }
     }
 
     package func liveDefinition(of guest: PeerGuest, recorded: String) -> LiveDefinition? {
@@ -31,11 +31,11 @@ extension LibvirtDriver {
     {
         guard seen.listedAt > guest.reportedAt else { return nil }
         let now = clock.now()
-        let live = peerLives[guest.uuid]?.live ?? LiveDomain()
-        peerLives[guest.uuid] = (live, now)
+        let live = peerDomains[guest.uuid]?.live ?? LiveDomain()
+        peerDomains[guest.uuid] = (live, now)
         _ = live.update(seen.texts)
         return live.definition(
-            DefinitionQuery(uuid: guest.uuid, former: recorded, isHome: false, isWantedOn: true),
+            DefinitionQuery(uuid: guest.uuid, former: recorded, isHome: false, isDesiredOn: true),
             stored: nil
         )
     }

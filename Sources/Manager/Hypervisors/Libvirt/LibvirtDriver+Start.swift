@@ -98,7 +98,7 @@ extension LibvirtDriver {
         runs[definition.uuid] = run
         let (answers, monitor, race, inspector) = (answers, monitor, run.race, inspector)
         let firmware = definition.firmwareFiles(order.firmware, ownStore: settings.directory)
-        let (folders, media) = (address.folders, media)
+        let (directories, media) = (address.directories, media)
         queue.add {
             let checks = StartChecks(domain: definition, connection: connection)
             let result = Result { () throws(HypervisorError) in
@@ -114,8 +114,8 @@ extension LibvirtDriver {
                 do throws(LibvirtError) {
                     // Remove saved memory, or a later 'virsh start' would run it against newer disks.
                     try connection.removeManagedSave(record.uuid)
-                    guard let folders else { return try connection.createPaused(xml) }
-                    return try folders.withPass(for: record.uuid) { () throws(LibvirtError) in
+                    guard let directories else { return try connection.createPaused(xml) }
+                    return try directories.withPass(for: record.uuid) { () throws(LibvirtError) in
                         try connection.createPaused(xml)
                     }
                 } catch {
@@ -221,7 +221,7 @@ extension LibvirtDriver {
             } catch {
                 if run.stuck == nil { run.step = .failing(error) }
                 // The fault may be the host's, and so concern other VMs too.
-                trials.change { $0.test.dueAt = min($0.test.dueAt, run.changedAt) }
+                testFailovers.change { $0.test.dueAt = min($0.test.dueAt, run.changedAt) }
             }
             // Ask for a new list; only a list that begins after this call counts.
             monitor.refresh()

@@ -48,7 +48,7 @@ extension LibvirtDriver {
     }
 
     package func definition(_ query: DefinitionQuery) -> LiveDefinition? {
-        guard let snapshot = freshSnapshot, let live = lives[query.uuid],
+        guard let snapshot = freshSnapshot, let live = liveDomains[query.uuid],
             snapshot.domain(query.uuid) == nil || snapshot.texts[query.uuid] != nil
         else { return nil }
         var definition = live.definition(query, stored: snapshot.stored[query.uuid])
@@ -73,7 +73,7 @@ extension LibvirtDriver {
             if !onlyHistory { try work.define(recorded, named: vm.name) }
             let refused = try work.restoreHistory(of: recorded)
             guard !refused.isEmpty else { return }
-            let file = try? work.folders?.save(vm.definition, of: vm.uuid)
+            let file = try? work.directories?.save(vm.definition, of: vm.uuid)
             let text =
                 "libvirt has refused the snapshots or checkpoints \(refused.joined(separator: ", ")) of"
                 + " '\(vm.name)'; their data is untouched, and their metadata is in \(file ?? "your last export")"
@@ -117,7 +117,7 @@ extension LibvirtDriver {
 
     package func mayHaveLeft(_ uuid: String, named name: String, since: Int64, isThisBoot: Bool) -> Bool {
         let event = isThisBoot ? monitor.lastEnding(of: uuid, since: since) : nil
-        guard event != .migrated, address.folders != nil else { return event == .migrated }
+        guard event != .migrated, address.directories != nil else { return event == .migrated }
         return switch DomainLog(of: name, uuid: uuid, since: since) {
         case .migrated: true
         case .ended, .silent: false
@@ -126,8 +126,8 @@ extension LibvirtDriver {
     }
 
     package func save(_ vm: TrackedVM) -> Bool {
-        guard let folders = address.folders else { return true }
-        guard let file = try? folders.save(vm.definition, of: vm.uuid) else { return false }
+        guard let directories = address.directories else { return true }
+        guard let file = try? directories.save(vm.definition, of: vm.uuid) else { return false }
         chores.report(.notice("somebody has undefined '\(vm.name)'; its last definition is in \(file)"))
         return true
     }
@@ -138,7 +138,7 @@ extension LibvirtDriver {
         guardedDisks = disks
         guardAt = .distantFuture
         do throws(SystemError) {
-            try address.folders?.list(uuids, disks: disks)
+            try address.directories?.list(uuids, disks: disks)
         } catch {
             guardAt = clock.now() + LibvirtDriver.retryInterval
             chores.report(.warning("after a boot, libvirt's hook would not know the pool's VMs: \(error)"))
@@ -166,7 +166,7 @@ extension LibvirtDriver {
         checkedRuns = checkedRuns.filter { snapshot.domain($0.key)?.id == $0.value }
         for domain in snapshot.domains where domain.state == .running && checkedRuns[domain.uuid] == nil {
             guard guarded?.contains(domain.uuid) == true, let stored = snapshot.stored[domain.uuid],
-                !isBusy(domain.uuid), let state = lives[domain.uuid]?.state,
+                !isBusy(domain.uuid), let state = liveDomains[domain.uuid]?.state,
                 let connection = monitor.connection
             else { continue }
             checkedRuns[domain.uuid] = domain.id
@@ -174,7 +174,7 @@ extension LibvirtDriver {
                 .map(\.path)
             guard !stored.history.checkpoints.isEmpty || !images.isEmpty else { continue }
             let (work, chores) = (
-                Housekeeping(uuid: domain.uuid, connection: connection, folders: nil), chores
+                Housekeeping(uuid: domain.uuid, connection: connection, directories: nil), chores
             )
             sideQueue.add {
                 var names = work.dropBrokenCheckpoints(of: stored)
@@ -207,7 +207,7 @@ extension LibvirtDriver {
             if clock.now() - shownAt < LibvirtDriver.retryInterval { return chore }
         }
         chores.all.withLock { $0[uuid] = Chores.Chore(key: key) }
-        let work = Housekeeping(uuid: uuid, connection: connection, folders: address.folders)
+        let work = Housekeeping(uuid: uuid, connection: connection, directories: address.directories)
         let (chores, monitor, name) = (chores, monitor, known?[uuid]?.name ?? uuid)
         queue.add {
             var chore = Chores.Chore(key: key)

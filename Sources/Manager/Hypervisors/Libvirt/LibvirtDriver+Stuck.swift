@@ -46,7 +46,8 @@ extension LibvirtDriver {
         let isDaemonGone = stuck.daemon.map { !$0.isRunning } ?? (monitor.connection == nil)
         let processes = emulator.processes(uuid: run.record.uuid)
         processes.forEach(Emulator.kill)
-        run.isCutOff = isDaemonGone && processes.isEmpty && address.folders?.abandon(run.record.uuid) != false
+        run.isCutOff =
+            isDaemonGone && processes.isEmpty && address.directories?.abandon(run.record.uuid) != false
         guard !isDaemonGone, let daemon = stuck.daemon, now - stuck.since > LibvirtDriver.unwindLimit else {
             return
         }
@@ -67,6 +68,6 @@ extension LibvirtDriver {
         else { return false }
         // Mark it abandoned, so that libvirt's late cleanup leaves the files of the next run alone.
         return run.record.process?.isRunning == false && emulator.processes(uuid: run.record.uuid).isEmpty
-            && address.folders?.abandon(run.record.uuid) != false
+            && address.directories?.abandon(run.record.uuid) != false
     }
 }

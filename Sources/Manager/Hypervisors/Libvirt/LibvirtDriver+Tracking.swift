@@ -32,7 +32,7 @@ extension LibvirtDriver {
             let knowledge = inspector.knowledge(connection)
             let files = StartChecks(domain: domain, connection: connection).placed.files
             let clash = knowledge.register.clash(files, of: domain.uuid) {
-                knowledge.vms[$0]?.isWantedOn != true && snapshot?.domain($0) == nil
+                knowledge.vms[$0]?.isDesiredOn != true && snapshot?.domain($0) == nil
             } rivals: {
                 knowledge.vms[$0]?.name
             }
@@ -48,7 +48,7 @@ extension LibvirtDriver {
     package func track(_ vms: [TrackedVM], disks: PoolDisks) {
         inspector.track(vms, disks: disks)
         let byUUID = Dictionary(vms.map { ($0.uuid, $0) }) { $1 }
-        trials.change {
+        testFailovers.change {
             for vm in vms where vm.failedMigrations > $0.vms[vm.uuid]?.failedMigrations ?? .max {
                 $0.schedule.doubt(vm.uuid)
             }
@@ -67,7 +67,7 @@ extension LibvirtDriver {
     package var checks: DriverChecks {
         var checks = DriverChecks()
         checks.vms = inspector.checks(
-            failedTrials: trials.shared.withLock { $0.failures.filter { runs[$0.key] == nil } }
+            failedTestFailovers: testFailovers.shared.withLock { $0.failures.filter { runs[$0.key] == nil } }
         )
         checks.testDomain = lastTestDomain()
         checks.counters = inspector.storage.counters.written
@@ -100,7 +100,7 @@ extension LibvirtDriver {
 
     func rbdRun(_ uuid: String) -> RBDState.Run? {
         guard let run = runs[uuid], run.record.phase == .running, let process = run.record.process,
-            let state = lives[uuid]?.state
+            let state = liveDomains[uuid]?.state
         else { return nil }
         var found = RBDState.Run(pid: process.pid, disks: Set(state.neededLayers.compactMap(\.identity)))
         found.hasDiskError = run.pause == .diskError
@@ -160,8 +160,8 @@ extension LibvirtDriver {
     func syncDefinitions(_ snapshot: LibvirtSnapshot?, _ now: MonotonicInstant) {
         var jobs: [FirmwareCarrier.Job: Int] = [:]
         for (uuid, run) in runs {
-            let live = lives[uuid] ?? LiveDomain()
-            lives[uuid] = live
+            let live = liveDomains[uuid] ?? LiveDomain()
+            liveDomains[uuid] = live
             let isNew = live.update(run.record.phase == .running ? snapshot?.texts[uuid] : nil)
             guard run.record.phase == .running else { continue }
             if isNew || !run.isDescribed || !run.record.firmware.isEmpty, let plan = inspector.plan(of: uuid)
@@ -186,7 +186,7 @@ extension LibvirtDriver {
         }
         carrier.set(jobs)
         // Refill no drive during a migration, which must find the drives as it has described them.
-        media.track(owed: Set(runs.filter { $1.step == .running && lives[$0]?.owesMedia == true }.keys))
+        media.track(owed: Set(runs.filter { $1.step == .running && liveDomains[$0]?.owesMedia == true }.keys))
         if carrier.beginsToHang(now: now) { sideQueue.add { [carrier] in carrier.outdateCopies() } }
 
     }

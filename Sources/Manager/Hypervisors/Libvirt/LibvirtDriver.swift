@@ -23,7 +23,7 @@ package final class LibvirtDriver: HypervisorDriver {
     let diskChecks: HookChecks<DiskVerdict>
     let sourceChecks: HookChecks<SourceVerdict>
     let carrier: FirmwareCarrier
-    let trials: TrialRunner
+    let testFailovers: TestFailoverRunner
     let media: MediaMonitor
     let rbd: RBDMonitor
     let segments: SegmentMonitor
@@ -42,13 +42,13 @@ package final class LibvirtDriver: HypervisorDriver {
     /// Whether the host shuts down, as of an instant.
     var shutdown = (isUnderWay: false, askedAt: MonotonicInstant.distantPast)
     /// By UUID.
-    var lives: [String: LiveDomain] = [:]
+    var liveDomains: [String: LiveDomain] = [:]
     /// By the id of the request.
     var diskMoves: [UInt32: DiskMoveRunner] = [:]
     /// By the other host's address.
     var peers: [String: PeerMonitor] = [:]
     /// The guests of other hosts that this host reports, by UUID.
-    var peerLives: [String: (live: LiveDomain, askedAt: MonotonicInstant)] = [:]
+    var peerDomains: [String: (live: LiveDomain, askedAt: MonotonicInstant)] = [:]
     /// When the list that `runs` reflects was asked for.
     var listedAt = MonotonicInstant.distantPast
     /// By UUID.
@@ -126,7 +126,7 @@ package final class LibvirtDriver: HypervisorDriver {
                 late: .unreachable,
                 changed: changed
             )
-            trials = try TrialRunner(
+            testFailovers = try TestFailoverRunner(
                 address,
                 monitor: monitor,
                 inspector: inspector,
@@ -145,7 +145,7 @@ package final class LibvirtDriver: HypervisorDriver {
         sideQueue.close()
         inspector.close()
         carrier.close()
-        trials.change { $0.isClosed = true }
+        testFailovers.change { $0.isClosed = true }
         media.close()
         segments.close()
         rbd.close()
@@ -195,17 +195,17 @@ package final class LibvirtDriver: HypervisorDriver {
     /// It waits briefly for libvirt. Without an answer, it uses libvirt's files to see what runs.
     package func findGuests() throws(HypervisorError) -> [String] {
         try settings.prepare()
-        address.folders?.withdrawPasses()
-        var sentences: [String] = []
+        address.directories?.withdrawPasses()
+        var messages: [String] = []
         for name in try files.names() {
-            if let sentence = try findGuests(name) { sentences.append(sentence) }
+            if let message = try findGuests(name) { messages.append(message) }
         }
         let deadline = clock.now() + .seconds(5)
         while monitor.snapshot == nil, clock.now() < deadline {
             clock.sleep(until: clock.now() + .milliseconds(50))
         }
-        if monitor.snapshot == nil { sentences += meetUnlisted() }
-        return sentences
+        if monitor.snapshot == nil { messages += meetUnlisted() }
+        return messages
     }
 
     private func findGuests(_ name: String) throws(HypervisorError) -> String? {
@@ -261,8 +261,10 @@ package final class LibvirtDriver: HypervisorDriver {
             recordUnmanagedDisks(snapshot)
             inspector.track(ownDomains: snapshot?.descriptions ?? [:])
             known = snapshot?.known
-            lives = lives.filter { known?[$0.key] != nil || runs[$0.key] != nil }
-            for uuid in (known ?? [:]).keys where lives[uuid] == nil { lives[uuid] = LiveDomain() }
+            liveDomains = liveDomains.filter { known?[$0.key] != nil || runs[$0.key] != nil }
+            for uuid in (known ?? [:]).keys where liveDomains[uuid] == nil {
+                liveDomains[uuid] = LiveDomain()
+            }
         }
         self.snapshot = snapshot
         syncDefinitions(snapshot, now)
@@ -281,12 +283,12 @@ package final class LibvirtDriver: HypervisorDriver {
             }
             guard isReportedOrLate(run, now), !mayStillWrite(run, now) else { continue }
             runs[id] = nil
-            _ = lives[id]?.update(nil)
+            _ = liveDomains[id]?.update(nil)
             if !run.isUnmanaged { files.remove(id) }
             inspector.storage.counters.release(id)
             inspector.checkAgain(id)
             // Restore the state: libvirt has deleted the TPM of an adopted transient domain.
-            for file in lives[id]?.state?.firmwareFiles(
+            for file in liveDomains[id]?.state?.firmwareFiles(
                 FirmwarePlan(),
                 ownStore: settings.directory
             ) ?? [] {
@@ -296,7 +298,7 @@ package final class LibvirtDriver: HypervisorDriver {
         }
         rbd.update(rbdRun)
         let isStarting = runs.values.contains { $0.step == .creating }
-        trials.shared.withLock { $0.isStartingVMs = isStarting }
+        testFailovers.shared.withLock { $0.isStartingVMs = isStarting }
         if isNewList || runs.count != runCount { deactivateLeftDisks() }
         return ends
     }

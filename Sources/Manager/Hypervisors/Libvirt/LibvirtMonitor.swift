@@ -54,7 +54,7 @@ struct LibvirtSnapshot: Sendable {
 ///
 /// The list is made again for each event that libvirt sends, and every ten seconds in case one was lost.
 /// Snapshots, checkpoints and many edits send no event. But libvirt then replaces a file, so the times of its
-/// folders are checked twice a second. `DomainCache` reads only what has changed.
+/// directories are checked twice a second. `DomainCache` reads only what has changed.
 final class LibvirtMonitor: Sendable {
     private struct SharedState {
         var connection: LibvirtConnection?
@@ -162,13 +162,13 @@ final class LibvirtMonitor: Sendable {
                 var surroundings = LibvirtSurroundings()
                 var cache = DomainCache(connection, address) { [weak self] in self?.refresh() }
                 while connection.isAlive, !shared.withLock({ $0.isClosed }) {
-                    let modified = folderTimes
+                    let modified = directoryTimes
                     try list(connection, &cache)
                     let capabilities = surroundings.capabilities(connection)
                     shared.withLock { $0.capabilities = capabilities }
                     var lookedAt = clock.now()
                     let due = lookedAt + LibvirtMonitor.resyncInterval
-                    while clock.now() < due, connection.isAlive, folderTimes == modified,
+                    while clock.now() < due, connection.isAlive, directoryTimes == modified,
                         !shared.withLock({ exchange(&$0.isListWanted, with: false) })
                     {
                         shared.withLock { $0.snapshot?.confirmed = lookedAt }
@@ -199,9 +199,9 @@ final class LibvirtMonitor: Sendable {
         shared.withLock { $0.askedAt = now }
     }
 
-    private var folderTimes: [Int64?] {
-        [address.runDirectory.flatMap(LibvirtFolders.time)]
-            + (address.folders.map { $0.definitionTimes + $0.historyTimes } ?? [])
+    private var directoryTimes: [Int64?] {
+        [address.runDirectory.flatMap(LibvirtDirectories.time)]
+            + (address.directories.map { $0.definitionTimes + $0.historyTimes } ?? [])
     }
 
     private func heard(_ event: DomainEvent) {

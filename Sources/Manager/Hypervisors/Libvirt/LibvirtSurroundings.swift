@@ -23,7 +23,7 @@ struct LibvirtSurroundings {
         capabilities.cpuModels = cpuModels
         if let networks = try? connection.activeNetworks() {
             // Bridges and the interfaces of macvtap devices.
-            let interfaces = (try? Folder.names(in: "/sys/class/net")) ?? []
+            let interfaces = (try? Directory.names(in: "/sys/class/net")) ?? []
             capabilities.networks = Set(networks).union(interfaces)
         }
         return capabilities

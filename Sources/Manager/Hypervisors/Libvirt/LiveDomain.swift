@@ -68,7 +68,7 @@ final class LiveDomain {
             if stored.domain.name.hasSuffix(stored.domain.uuid), let name = former?.stored["name"]?.text {
                 result?.rename(to: name)
             }
-            if inputs.query.isWantedOn, result?.stored == former?.stored {
+            if inputs.query.isDesiredOn, result?.stored == former?.stored {
                 result = former
             }
             if inputs.query.keepsHistory, let former {

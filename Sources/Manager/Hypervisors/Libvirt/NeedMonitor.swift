@@ -20,7 +20,7 @@ final class NeedMonitor: Sendable {
     /// What the last inspection of a VM has found.
     struct Entry: Sendable {
         var outcomes: [HostNeed: HostProbe.Outcome]
-        var isWantedOn: Bool
+        var isDesiredOn: Bool
         /// As `DiskImages.lane` names it.
         var lane: String
     }
@@ -55,7 +55,7 @@ final class NeedMonitor: Sendable {
         var capacities: [String: Int] = [:]
         var lostTaps: [String: TapMonitor.Tap] = [:]
         var secrets: [String: String] = [:]
-        var sentences: [String] = []
+        var messages: [String] = []
         /// By lane.
         var fileRounds: [String: Int] = [:]
         /// When the last complete round of each duty began.
@@ -82,7 +82,7 @@ final class NeedMonitor: Sendable {
     /// `changed` is called with the UUID of a VM whose inspection is out of date.
     func begin(runDirectory: String?, changed: @escaping @Sendable (String) -> Void) {
         let owed = Mutex<Set<String>>([])
-        let links = Mutex((Uplinks(), DomainJobs(folder: runDirectory)))
+        let links = Mutex((Uplinks(), DomainJobs(directory: runDirectory)))
         let taps = Mutex(TapMonitor())
         prober.track(shared.withLock { $0.duties })
         prober.start { [self] duties, report in
@@ -93,8 +93,8 @@ final class NeedMonitor: Sendable {
                 count()
             case .taps:
                 let lost = taps.withLock {
-                    $0.look(monitor.snapshot, pool: shared.withLock { $0.pool }) { sentence in
-                        shared.withLock { $0.sentences.append(sentence) }
+                    $0.look(monitor.snapshot, pool: shared.withLock { $0.pool }) { message in
+                        shared.withLock { $0.messages.append(message) }
                     }
                 }
                 shared.withLock { $0.lostTaps = lost }
@@ -104,7 +104,7 @@ final class NeedMonitor: Sendable {
                     return shared.fileRounds[lane] ?? 0
                 }
                 compare(changed, in: lane) { need, entry in
-                    need.isFile && (entry.isWantedOn || round % 5 == 0)
+                    need.isFile && (entry.isDesiredOn || round % 5 == 0)
                 }
             case .autostart: owed.withLock { startAwaited(&$0, changed) }
             case .uplinks:
@@ -124,7 +124,7 @@ final class NeedMonitor: Sendable {
     }
 
     func close() { prober.close() }
-    func consumeMessages() -> [String] { shared.withLock { exchange(&$0.sentences, with: []) } }
+    func consumeMessages() -> [String] { shared.withLock { exchange(&$0.messages, with: []) } }
 
     func track(_ uuids: Set<String>, waiting: Set<String>) {
         shared.withLock { shared in
@@ -149,8 +149,8 @@ final class NeedMonitor: Sendable {
         let outcomes = needs.map(look(connection))
         let entry = Entry(
             outcomes: Dictionary(zip(needs, outcomes)) { $1 },
-            isWantedOn: vm.isWantedOn,
-            lane: DiskImages.lane(of: needs.compactMap(\.path).map(Folder.resolved))
+            isDesiredOn: vm.isDesiredOn,
+            lane: DiskImages.lane(of: needs.compactMap(\.path).map(Directory.resolved))
         )
         shared.withLock { shared in
             shared.entries[vm.uuid] = entry
@@ -285,7 +285,7 @@ final class NeedMonitor: Sendable {
     private func startAwaited(_ owed: inout Set<String>, _ changed: (String) -> Void) {
         let (entries, waiting) = shared.withLock { ($0.entries, $0.waiting) }
         func lacks(_ uuid: String) -> [HostNeed] {
-            entries[uuid].flatMap { $0.isWantedOn ? $0.outcomes : nil }?.filter { $1.obstacle != nil }.map(
+            entries[uuid].flatMap { $0.isDesiredOn ? $0.outcomes : nil }?.filter { $1.obstacle != nil }.map(
                 \.key
             )
                 ?? []
@@ -301,10 +301,10 @@ final class NeedMonitor: Sendable {
         for pool in connection.poolTexts(.awaitingAutostart).compactMap({ try? XMLTree(parsing: $0) }) {
             guard let name = pool["name"]?.text else { continue }
             let holdsPath = needs.contains { need in
-                guard case .path(let path) = need, let folder = pool["target"]?["path"]?.text else {
+                guard case .path(let path) = need, let directory = pool["target"]?["path"]?.text else {
                     return false
                 }
-                return path.hasPrefix(folder + "/")
+                return path.hasPrefix(directory + "/")
             }
             if holdsPath || needs.contains(.storagePool(name)), connection.startPool(name) {
                 started.append("storage pool '\(name)'")
@@ -312,7 +312,7 @@ final class NeedMonitor: Sendable {
         }
         guard !started.isEmpty else { return }
         shared.withLock {
-            $0.sentences += started.map { "libvirt's \($0) was started, because a VM waits for it" }
+            $0.messages += started.map { "libvirt's \($0) was started, because a VM waits for it" }
         }
         monitor.refresh()
         owed.forEach(changed)
@@ -323,7 +323,7 @@ extension HostNeed {
     /// Whether a probe of this need can hang with a file server.
     fileprivate var isFile: Bool {
         switch self {
-        case .path, .disk, .overlays, .folder, .pipe, .emulator, .counter: true
+        case .path, .disk, .overlays, .directory, .pipe, .emulator, .counter: true
         case .storagePool, .network, .bridge, .link, .tapName, .networkFilter, .address, .port, .secret,
             .device,
             .program, .vhostUser, .processor, .memoryNode, .hugePages, .securityModel,
@@ -334,7 +334,8 @@ extension HostNeed {
 
     fileprivate var path: String? {
         switch self {
-        case .path(let path), .overlays(let path), .folder(let path), .pipe(let path, _), .emulator(let path):
+        case .path(let path), .overlays(let path), .directory(let path), .pipe(let path, _),
+            .emulator(let path):
             path
         default: nil
         }

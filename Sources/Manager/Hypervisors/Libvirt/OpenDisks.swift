@@ -17,7 +17,7 @@ struct OpenDisks: Equatable, Sendable {
     private(set) var unlisted: [String: GuestNeeds.DiskUse] = [:]
 
     /// Logs, pid files and deleted files are no disks.
-    private static let otherFolders = ["/var/log/", "/run/libvirt/", "/proc/", "/sys/"]
+    private static let otherDirectories = ["/var/log/", "/run/libvirt/", "/proc/", "/sys/"]
 
     /// Compares; `place` finds the path of a volume, and `status` reads libvirt's status file.
     ///
@@ -41,7 +41,7 @@ struct OpenDisks: Equatable, Sendable {
             let path = place(disk)
             let above = strays.filter { stray in
                 guard let path else { return bases[stray]?.contains(":") == true }
-                return DiskImages.backing(of: stray).map(Folder.resolved) == Folder.resolved(path)
+                return DiskImages.backing(of: stray).map(Directory.resolved) == Directory.resolved(path)
             }
             guard let path, !written.contains(path) else {
                 // Skip overlays that libvirt's status file names, such as the scratch file of a backup.
@@ -62,7 +62,7 @@ struct OpenDisks: Equatable, Sendable {
         let pairs = files.compactMap { file -> (String, Bool)? in
             guard !listed.contains(file.path) else { return (file.path, file.isReadWrite) }
             guard file.path.hasPrefix("/"), !file.path.hasSuffix(" (deleted)"),
-                !otherFolders.contains(where: file.path.hasPrefix),
+                !otherDirectories.contains(where: file.path.hasPrefix),
                 let key = DiskFile(file.link, use: .read)?.key
             else { return nil }
             byKey =
@@ -104,7 +104,7 @@ extension Emulator {
     func replacedDisk(state: String, _ connection: LibvirtConnection) -> String? {
         guard let domain = try? DomainXML(state), let pid = process(of: domain.name)?.pid else { return nil }
         let written = StartChecks(domain: domain, connection: connection).placed.written
-        let (files, paths) = (OpenFile.all(of: pid), Set(written.map { Folder.resolved($0.path) }))
+        let (files, paths) = (OpenFile.all(of: pid), Set(written.map { Directory.resolved($0.path) }))
         // Leave other files that are only read alone, because the server of an ISO may hang.
         let open = files.filter { $0.isReadWrite || paths.contains($0.path) }.compactMap {
             DiskFile($0.link, use: .read)?.key

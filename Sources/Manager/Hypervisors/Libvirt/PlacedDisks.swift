@@ -91,7 +91,7 @@ struct PlacedDisks {
             }
             if isForced { continue }
             let kind =
-                name.hasPrefix("/") && (try? FileStatus.of(name))?.kind == .directory ? "folder" : "file"
+                name.hasPrefix("/") && (try? FileStatus.of(name))?.kind == .directory ? "directory" : "file"
             return .otherFile(disk: name, kind: kind)
         }
         return nil
@@ -118,15 +118,15 @@ struct PlacedDisks {
     }
 
     /// Whether the paths are proved to lead to the VM's disks.
-    func trial(_ knowledge: DiskKnowledge) -> TrialOutcome {
-        if let mismatch = mismatch(knowledge) { return TrialOutcome(.failed, mismatch.description) }
-        var outcome = TrialOutcome(.proved, "has its disks")
+    func testFailover(_ knowledge: DiskKnowledge) -> TestFailoverOutcome {
+        if let mismatch = mismatch(knowledge) { return TestFailoverOutcome(.failed, mismatch.description) }
+        var outcome = TestFailoverOutcome(.proved, "has its disks")
         let vm = knowledge.vms[uuid]
         for name in found.filter({ $0.value.device != nil }).keys.sorted() {
             switch vm?.homes?.files[name]?.device {
             case .named: break
-            case nil where vm?.isWantedOn == true:
-                return TrialOutcome(.notTried, "does not know yet which device the VM has at \(name)")
+            case nil where vm?.isDesiredOn == true:
+                return TestFailoverOutcome(.notTried, "does not know yet which device the VM has at \(name)")
             case nil, .anonymous: outcome.untried.append("the identity of \(name)")
             }
         }

@@ -52,7 +52,7 @@ extension StartChecks {
         if let overlay = placed.overlay(knowledge) { return overlay }
         // Skip the slow search in a forecast if the VM is wanted on; its start searches anyway.
         guard let unwatched = knowledge.pool.unwatched[domain.uuid],
-            knowledge.overlays == nil || knowledge.vms[domain.uuid]?.isWantedOn != true
+            knowledge.overlays == nil || knowledge.vms[domain.uuid]?.isDesiredOn != true
         else { return nil }
         var search = SuccessorSearch(unwatched: unwatched, listings: knowledge.listings)
         search.known = knowledge.register.all + placed.files
@@ -60,7 +60,7 @@ extension StartChecks {
             let names = knowledge.explainedDisks(for: domain.uuid, like: status)
             return placed.isDisk(path, among: names.union(knowledge.register.allPaths))
         }
-        search.folders = connection.poolTexts(.active).compactMap {
+        search.directories = connection.poolTexts(.active).compactMap {
             (try? XMLTree(parsing: $0))?["target"]?["path"]?.text
         }
         for (disk, name, path) in placed.all where disk.isWritable {

@@ -13,7 +13,7 @@ extension StartChecks {
             let transient = disk.tree["transient"]?.attributes
             let isWritten = transient.map { $0["shareBacking"] != "yes" } ?? disk.isWritable
             needs += [.path(path), .disk(path, isWritten: isWritten, isRelabeled: isRelabeled)]
-            if transient != nil { needs.append(.folder(DiskImages.folder(of: path))) }
+            if transient != nil { needs.append(.directory(DiskImages.directory(of: path))) }
             let bases =
                 disk.format == "qcow2" && !StartChecks.isVolume(path) ? disk.images(at: path).map(\.path) : []
             needs += bases.dropFirst().flatMap {

@@ -18,14 +18,14 @@ extension StartChecks {
         return .sharedTPMState
     }
 
-    /// Why this host cannot migrate the domain's shared folders; nil if it can, or if there is none.
+    /// Why this host cannot migrate the domain's shared directories; nil if it can, or if there is none.
     var virtiofsObstacle: MigrationObstacle? {
-        let folders = domain.allDevices.filter { $0["driver"]?.attributes["type"] == "virtiofs" }
+        let directories = domain.allDevices.filter { $0["driver"]?.attributes["type"] == "virtiofs" }
         // Skip a virtiofsd that somebody else has started; libvirt judges it only during the migration.
-        guard let folder = folders.first(where: { $0["source"]?.attributes["socket"] == nil }) else {
+        guard let directory = directories.first(where: { $0["source"]?.attributes["socket"] == nil }) else {
             return nil
         }
-        let program = folder["binary"]?.attributes["path"] ?? HostProbe.vhostUserProgram(type: "fs") ?? ""
+        let program = directory["binary"]?.attributes["path"] ?? HostProbe.vhostUserProgram(type: "fs") ?? ""
         let run = try? ProgramRun(
             program,
             ["--print-capabilities"],
@@ -33,7 +33,7 @@ extension StartChecks {
         )
         let isNew = connection.versions()?.libvirt.lexicographicallyPrecedes([10, 5]) == false
         return isNew && run?.output.contains("migrate-precopy") == true
-            ? nil : .sharedFolder
+            ? nil : .sharedDirectory
     }
 
     /// The processor with which the domain runs, if that depends on its host; nil for any other.

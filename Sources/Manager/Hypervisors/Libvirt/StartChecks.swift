@@ -4,7 +4,11 @@ import StorageAccess
 
 /// Compares a definition with this host's files and emulator.
 ///
-/// Every call may block.
+/// `Inspector` makes one to predict a start, and `LibvirtDriver` one right before the real start, so both
+/// apply the same checks. It has no state, and lasts for that one use.
+///
+/// Every call may block on storage or libvirt, so none belongs on the manager's main thread. No check writes
+/// to a guest's disk.
 struct StartChecks {
     let domain: DomainXML
     let connection: LibvirtConnection

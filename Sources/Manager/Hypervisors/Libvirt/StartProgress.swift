@@ -38,9 +38,9 @@ struct StartProgress {
     /// Processor time does not count, because a hung emulator can spin.
     mutating func look(now: MonotonicInstant, process: () -> ProcessIdentity?) {
         guard now - begunAt > Self.usualTime, now - last.at >= .seconds(2) else { return }
-        let folder = process().map { "/proc/\($0.pid)" }
-        let counters = folder.map { HostProbe.lines($0 + "/io") } ?? []
-        let sizes = folder.flatMap { SmallFile.firstLine(of: $0 + "/statm") }?.split(separator: " ") ?? []
+        let directory = process().map { "/proc/\($0.pid)" }
+        let counters = directory.map { HostProbe.lines($0 + "/io") } ?? []
+        let sizes = directory.flatMap { SmallFile.firstLine(of: $0 + "/statm") }?.split(separator: " ") ?? []
         record(
             bytes: counters.prefix(2).reduce(0) { $0 + (Int($1.filter(\.isNumber)) ?? 0) },
             pages: sizes.dropFirst().first.flatMap { Int($0) } ?? 0,

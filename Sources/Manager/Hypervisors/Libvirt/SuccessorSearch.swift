@@ -10,8 +10,8 @@ import Synchronization
 /// Every call may block.
 struct SuccessorSearch: Sendable {
     let unwatched: ClosedRange<Int64>
-    /// Further folders to search.
-    var folders: [String] = []
+    /// Further directories to search.
+    var directories: [String] = []
     /// The files of the pool's VMs.
     var known: [DiskFile] = []
     var listings = Listings()
@@ -21,14 +21,14 @@ struct SuccessorSearch: Sendable {
     private static let timeout = TimeSpan.seconds(3)
     private static let entryLimit = 20_000
 
-    /// The folders that were read for one period, so that the VMs of a lost host share that work.
+    /// The directories that were read for one period, so that the VMs of a lost host share that work.
     final class Listings: Sendable {
-        fileprivate let all = Mutex<(period: ClosedRange<Int64>?, folders: [String: Listing])>((nil, [:]))
+        fileprivate let all = Mutex<(period: ClosedRange<Int64>?, directories: [String: Listing])>((nil, [:]))
     }
 
     fileprivate struct Listing: Sendable {
         var entryCount = 0
-        var folders: [String] = []
+        var directories: [String] = []
         /// The files that may have become a disk in the period.
         var suspects: [String] = []
     }
@@ -101,51 +101,51 @@ struct SuccessorSearch: Sendable {
 
     private func isKnown(_ path: String, _ status: FileStatus) -> Bool {
         // Also match by inode and name, because two mounts of one share have different device numbers.
-        let name = path.dropFirst(DiskImages.folder(of: path).count)
+        let name = path.dropFirst(DiskImages.directory(of: path).count)
         return known.contains {
             $0.key == DiskFile.Key(status) || $0.key.inode == status.inode && $0.path.hasSuffix(name)
         }
     }
 
-    /// The nearest folders come first.
+    /// The nearest directories come first.
     private func roots(of path: String, _ disk: FileStatus) -> [String] {
-        let own = [path, Folder.resolved(path)].map(DiskImages.folder(of:))
-        let above = own.map(DiskImages.folder(of:)).filter { folder in
-            (try? FileStatus.of(folder)).map { $0.filesystem == disk.filesystem } == true
+        let own = [path, Directory.resolved(path)].map(DiskImages.directory(of:))
+        let above = own.map(DiskImages.directory(of:)).filter { directory in
+            (try? FileStatus.of(directory)).map { $0.filesystem == disk.filesystem } == true
         }
-        let others = Set(known.filter { $0.use == .write }.map { DiskImages.folder(of: $0.path) }).sorted()
-        return (own + above + folders + others).filter { $0.count > 1 && !($0 + "/").hasPrefix("/dev/") }
+        let others = Set(known.filter { $0.use == .write }.map { DiskImages.directory(of: $0.path) }).sorted()
+        return (own + above + directories + others).filter { $0.count > 1 && !($0 + "/").hasPrefix("/dev/") }
     }
 
-    /// Visits folders level by level, and shows their suspects to `judge`.
+    /// Visits directories level by level, and shows their suspects to `judge`.
     private func walk(from roots: [String], judge: (String) -> Void) {
         var (queue, seen, entries) = (roots[...], Set<String>(), 0)
         let deadline = BootClock().now() + SuccessorSearch.timeout
-        while let folder = queue.popFirst(), entries < SuccessorSearch.entryLimit,
+        while let directory = queue.popFirst(), entries < SuccessorSearch.entryLimit,
             BootClock().now() < deadline
         {
-            guard seen.insert(Folder.resolved(folder)).inserted else { continue }
-            let listing = listing(of: folder)
+            guard seen.insert(Directory.resolved(directory)).inserted else { continue }
+            let listing = listing(of: directory)
             listing.suspects.forEach(judge)
             entries += listing.entryCount
-            queue += listing.folders
+            queue += listing.directories
         }
     }
 
-    private func listing(of folder: String) -> Listing {
-        if let known = listings.all.withLock({ $0.period == unwatched ? $0.folders[folder] : nil }) {
+    private func listing(of directory: String) -> Listing {
+        if let known = listings.all.withLock({ $0.period == unwatched ? $0.directories[directory] : nil }) {
             return known
         }
         var listing = Listing()
-        guard let own = DiskImages.freshStatus(of: folder) else { return listing }
-        let names = (try? Folder.names(in: folder)) ?? []
+        guard let own = DiskImages.freshStatus(of: directory) else { return listing }
+        let names = (try? Directory.names(in: directory)) ?? []
         listing.entryCount = names.count
         // A backup writes files of a disk's size too. So a file counts only if it can be new, or if it was
         // written while the manager was clearly silent and has been left alone since.
         let mayBeNew = own.modifiedSeconds >= unwatched.lowerBound
-        for path in names.sorted().map({ folder + "/" + $0 }) {
+        for path in names.sorted().map({ directory + "/" + $0 }) {
             guard let status = try? FileStatus.of(path), status.filesystem == own.filesystem else { continue }
-            if status.kind == .directory { listing.folders.append(path) }
+            if status.kind == .directory { listing.directories.append(path) }
             let time = status.modifiedSeconds
             guard status.kind == .regular, unwatched.contains(time) else { continue }
             if mayBeNew
@@ -156,7 +156,7 @@ struct SuccessorSearch: Sendable {
         }
         listings.all.withLock { all in
             if all.period != unwatched { all = (unwatched, [:]) }
-            all.folders[folder] = listing
+            all.directories[directory] = listing
         }
         return listing
     }

@@ -4,7 +4,7 @@ import PoolModel
 
 /// The minimal domain that shows whether this host can start domains at all, and its results.
 ///
-/// It has the name and the UUID of a stand-in, stays paused, and has no disk and no network.
+/// It has the name and the UUID of a test VM, stays paused, and has no disk and no network.
 struct TestDomain: Sendable {
     /// As `DriverChecks.testDomain`.
     private(set) var last: DriverChecks.Dated?
@@ -51,7 +51,7 @@ struct TestDomain: Sendable {
             element("graphics", ["type": $0], [XMLTree("listen", ["type": "none"])])
         }
         var children = [
-            XMLTree("name", text: StandIn.name), XMLTree("uuid", text: uuid),
+            XMLTree("name", text: TestVM.name), XMLTree("uuid", text: uuid),
             XMLTree("memory", ["unit": "MiB"], text: "64"),
             element("os", [:], [XMLTree("type", text: "hvm")]),
             element("devices", [:], devices),

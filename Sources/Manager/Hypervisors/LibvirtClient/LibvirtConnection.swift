@@ -66,7 +66,7 @@ import Synchronization
         if !isKept { unsafe virConnectClose(socket) }
     }
 
-    /// Connects; `changed` is called on a thread of libvirt's for each change of a domain's life.
+    /// Connects; `changed` is called on a thread of libvirt's for each change of a domain's incarnation.
     package convenience init(
         uri: String,
         changed: @escaping @Sendable (DomainEvent) -> Void
@@ -158,7 +158,7 @@ import Synchronization
         try unsafe list(0) { unsafe LibvirtConnection.uuid(of: $0) }
     }
 
-    /// The list leaves out a stand-in, which is no guest.
+    /// The list leaves out a test VM, which is no guest.
     func list<Item>(_ flags: UInt32, _ take: (OpaquePointer) -> Item?) throws(LibvirtError) -> [Item] {
         let connection = unsafe borrow()
         defer { unsafe giveBack(connection) }
@@ -170,7 +170,7 @@ import Synchronization
         var items: [Item] = []
         for index in 0..<Int(count) {
             guard let domain = unsafe list[index] else { continue }
-            if unsafe !LibvirtConnection.isStandIn(domain), let item = unsafe take(domain) {
+            if unsafe !LibvirtConnection.isTestVM(domain), let item = unsafe take(domain) {
                 items.append(item)
             }
             unsafe virDomainFree(domain)

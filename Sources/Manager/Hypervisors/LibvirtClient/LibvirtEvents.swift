@@ -51,7 +51,7 @@ final class DomainListener: Sendable {
         // The registration holds the listener until libvirt calls `release`, after the last event.
         let listener = unsafe Unmanaged<DomainListener>.fromOpaque(context).takeUnretainedValue()
         let uuid = unsafe LibvirtConnection.uuid(of: domain) ?? ""
-        guard !uuid.hasPrefix(StandIn.uuidPrefix) else { return 0 }
+        guard !uuid.hasPrefix(TestVM.uuidPrefix) else { return 0 }
         switch Int(event) {
         case Int(VIR_DOMAIN_EVENT_STOPPED.rawValue):
             listener.changed(.ended(DomainEnding(uuid: uuid, how: DomainEnding.how(detail: detail))))

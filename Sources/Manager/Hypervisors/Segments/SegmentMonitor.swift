@@ -125,7 +125,7 @@ final class SegmentMonitor: Sendable {
     }
 
     private func keepTap(_ key: Key, on port: BridgePort, host: Int) throws(ProbeError) {
-        let hash = TrialTimes.hash("\(key.text) \(hostName)")
+        let hash = TestFailoverTimes.hash("\(key.text) \(hostName)")
         let name = "hfprobe" + String(hash | 1 << 63, radix: 16).suffix(8)
         let known = shared.withLock { $0.taps[key].map { ($0.port, $0.exchange) } }
         if let (former, exchange) = known, former == port, exchange.host == host,

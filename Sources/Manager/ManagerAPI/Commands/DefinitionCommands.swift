@@ -18,7 +18,7 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
     /// By VM: the parts that no host has checked.
     package var notChecked: [String: [String]]?
     /// A suggested `guest-state-directory`, beside a VM's disk; nil if the setting is made or not needed.
-    package var stateFolder: String?
+    package var stateDirectory: String?
     /// `guest-state-directory` is set, but a host has not found the newest copy of a VM's state there yet.
     package var awaitsCopies = false
     /// The VMs that no host can start.

@@ -26,7 +26,7 @@ package struct FailoverTimes: Codable, Hashable, Sendable {
     package var totalMilliseconds: Int { phases.reduce(0) { $0 + $1.milliseconds } }
 
     /// `31.2 s after the failure: detect 5.0 s, agree 1.1 s, ...`.
-    package var sentence: String {
+    package var message: String {
         func seconds(_ milliseconds: Int) -> String {
             "\(milliseconds / 1000).\(milliseconds % 1000 / 100) s"
         }
@@ -35,8 +35,8 @@ package struct FailoverTimes: Codable, Hashable, Sendable {
     }
 }
 
-/// Counts that outlast the ledger's lines and a change of the master.
-package struct LedgerTotals: Codable, Hashable, Sendable {
+/// Counts that outlast the history's lines and a change of the master.
+package struct HistoryTotals: Codable, Hashable, Sendable {
     /// How many starts succeeded, by their cause: `requested`, `host-lost`, `crashed`.
     package var starts: [String: UInt64] = [:]
     /// The times of all failovers, by the name of the phase; `total` holds their sums.
@@ -59,7 +59,7 @@ package struct LedgerTotals: Codable, Hashable, Sendable {
 
     package mutating func add(_ failover: FailoverTimes, wallSeconds: Int64) {
         for (name, milliseconds) in failover.phases + [("total", failover.totalMilliseconds)] {
-            failovers[name, default: LedgerTotals.noFailovers].add(microseconds: Int64(milliseconds) * 1000)
+            failovers[name, default: HistoryTotals.noFailovers].add(microseconds: Int64(milliseconds) * 1000)
         }
         lastFailover = failover
         lastFailoverWallSeconds = wallSeconds

@@ -30,7 +30,7 @@ package struct HostFacts: Codable, Hashable, Sendable {
     /// How far the host has come with a request that takes long; nil if it has none.
     package var taskProgress: String?
     /// The host's daemon cannot take part in decisions yet.
-    package var isInQuarantine = false
+    package var isInLateWriteWait = false
     /// The host's IP addresses, apart from those of loopback.
     package var addresses: [String]?
     /// By row: the storage that this host gets only from the host in that row.
@@ -60,7 +60,7 @@ package struct HostFacts: Codable, Hashable, Sendable {
         statefile = status.statefile.path
         unheard = status.hosts.filter { !$0.isOwn && !$0.isHeard }.map(\.name)
         warnings = status.warnings.map(\.code)
-        if status.statefile.quarantine != nil { isInQuarantine = true }
+        if status.statefile.lateWriteWait != nil { isInLateWriteWait = true }
         if !status.fencing.isArmed {
             watchdogError = status.fencing.error
             obstacles = watchdogObstacles.map { Condition(.cannotArm, ["error": $0]) }
@@ -80,7 +80,7 @@ package struct HostFacts: Codable, Hashable, Sendable {
             )
         }
         if let obstacle = status.joinObstacle, !HostFacts.passing.contains(obstacle.obstacle) {
-            obstacles.append(Condition(.cannotArm, ["error": obstacle.sentence]))
+            obstacles.append(Condition(.cannotArm, ["error": obstacle.message]))
         }
         let (own, largest) = (
             status.timing.certainlyDeadMilliseconds, status.timing.largestCertainlyDeadMilliseconds
@@ -94,6 +94,6 @@ package struct HostFacts: Codable, Hashable, Sendable {
 
     /// Join obstacles that clear by themselves or are reported elsewhere.
     private static let passing: Set<JoinObstacleWord> = [
-        .noStatefile, .quarantine, .notHeard, .waitingForHosts, .notCertified, .poolDisabled, .watchdog,
+        .noStatefile, .lateWriteWait, .notHeard, .waitingForHosts, .notCertified, .poolDisabled, .watchdog,
     ]
 }

@@ -24,16 +24,16 @@ package struct HostFailure: Codable, Hashable, Sendable {
     package var number: UInt64 = 0
     package var host: String
     /// The incarnation that has ended.
-    package var life: UInt32
+    package var incarnation: UInt32
     package var cause: Cause
     package var began: TimeRange
     /// What the host wrote to the statefile as it fenced itself; nil if it wrote nothing.
-    package var lastWords: String?
+    package var fenceReason: String?
     /// When the host was a member again, in seconds since 1970; nil until then.
     package var backAt: Int64?
 
-    package init(host: String, life: UInt32, cause: Cause, began: TimeRange) {
-        (self.host, self.life, self.cause, self.began) = (host, life, cause, began)
+    package init(host: String, incarnation: UInt32, cause: Cause, began: TimeRange) {
+        (self.host, self.incarnation, self.cause, self.began) = (host, incarnation, cause, began)
     }
 }
 

@@ -21,7 +21,7 @@ package struct HostSummary: Codable, Sendable, Equatable {
     /// The daemon's phase, or what stands in for it.
     package enum State: String, Codable, CaseIterable, Sendable {
         case empty, joining, member, leaving, left, fenced, unguarded, disabled
-        case heldOut = "held-out"
+        case quarantined = "quarantined"
         /// The host's manager does not report.
         case silent
         /// The host is out of the pool, and may still run VMs.

@@ -45,10 +45,10 @@ package struct HostWhyCommand: AdminQuestion {
     package init(host: String) { self.host = host }
 }
 
-/// `ledger`: the newest lines of the restart ledger, oldest first.
-package struct LedgerCommand: AdminQuestion {
-    package typealias Reply = LedgerReport
-    package static let name = "ledger"
+/// `history`: the newest lines of the restart history, oldest first.
+package struct HistoryCommand: AdminQuestion {
+    package typealias Reply = PoolHistoryReport
+    package static let name = "history"
     /// Only lines about this VM.
     package var vm: String?
     /// Only lines with a higher number; 0 for all that are kept.

@@ -26,7 +26,7 @@ package struct VMReport: Codable, Sendable, Equatable {
     /// The memory the VM takes, in MiB.
     package var memoryMiB = 0
 
-    package var isWantedOn = false
+    package var isDesiredOn = false
     /// The order that the VM runs by: `e7-12`.
     package var orderID: String?
     /// What the hypervisor calls the VM: `pid 4711`.
@@ -63,7 +63,7 @@ package struct VMReport: Codable, Sendable, Equatable {
     package var isMoving: Bool?
     /// The VM runs, and its readiness check has not passed yet.
     package var awaitsReadiness: Bool?
-    /// When each host last started a stand-in for the VM, in seconds since 1970; the eight newest, in `vm
+    /// When each host last started a test VM for the VM, in seconds since 1970; the eight newest, in `vm
     /// list`.
     package var provedOn: [String: Int64]?
 
@@ -129,7 +129,7 @@ package struct VMListReport: Codable, Sendable, Equatable {
 package struct VMWhyReport: Codable, Sendable, Equatable {
     package var vm = VMReport()
     /// The explanation, most important sentence first.
-    package var sentences: [String] = []
+    package var messages: [String] = []
     /// The proofs behind the VM's last start, or behind the release of its last host.
     package var proofs: [CertificateReport] = []
     /// The checks of each host that does not have the VM.
@@ -138,8 +138,8 @@ package struct VMWhyReport: Codable, Sendable, Equatable {
     package var disks: [String]?
     /// The VM's bridges and libvirt networks; nil if they are not known.
     package var networks: [String]?
-    /// The ledger's lines about the VM, oldest first.
-    package var ledger: [LedgerEntry] = []
+    /// The history's lines about the VM, oldest first.
+    package var history: [HistoryEntry] = []
 
     package init() {}
 }
@@ -152,17 +152,17 @@ package struct HostWhyReport: Codable, Sendable, Equatable {
     /// Oldest first.
     package var failures: [HostFailure] = []
     /// What the host's manager last said, as text.
-    package var sentences: [String] = []
-    /// The ledger's lines about the host, oldest first.
-    package var ledger: [LedgerEntry] = []
+    package var messages: [String] = []
+    /// The history's lines about the host, oldest first.
+    package var history: [HistoryEntry] = []
 
     package init() {}
 }
 
-/// Lines of the restart ledger.
-package struct LedgerReport: Codable, Sendable, Equatable {
+/// Lines of the restart history.
+package struct PoolHistoryReport: Codable, Sendable, Equatable {
     /// The lines, oldest first.
-    package var entries: [LedgerEntry] = []
+    package var entries: [HistoryEntry] = []
     /// Oldest first.
     package var outages: [VMOutage] = []
     /// Oldest first.
@@ -194,8 +194,8 @@ package struct ManagerStatusReport: Codable, Sendable, Equatable {
     /// The epoch that the manager has shown.
     package var epoch: UInt64 = 0
     package var running: [RunningGuest] = []
-    /// A trial is under way, whose stand-in the daemon takes for a guest.
-    package var hasStandIn = false
+    /// A test failover is under way, whose test VM the daemon takes for a guest.
+    package var hasTestVM = false
     /// Why orders wait here, by VM.
     package var waiting: [String: Reason] = [:]
     /// Memory for guests on this host, in MiB.

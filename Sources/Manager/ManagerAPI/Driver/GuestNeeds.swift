@@ -34,7 +34,7 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     package var claims: [String]?
     /// How much the VM takes of a host's limited resources, by their names in `Inspection.capacities`.
     package var counted: [String: Int]?
-    /// The shared folders and other paths besides disks that hold the VM's data.
+    /// The shared directories and other paths besides disks that hold the VM's data.
     package var sharedData: [String]?
     /// The parts of the VM's definition that no host can check beforehand.
     package var notChecked: [String]?

@@ -12,7 +12,7 @@ package enum Hold: Codable, Hashable, Sendable {
     case definitionUnknown(cause: Cause)
     /// Another host than the VM's home has a definition that writes other `disks` than the recorded one
     /// ([OWN-4]).
-    case definitionInDoubt(host: String, disks: [String], recorded: [String])
+    case definitionAmbiguous(host: String, disks: [String], recorded: [String])
     case definitionTooLarge(detail: String)
     case boundHostRemoved
     /// These hosts have died while they ran the VM, one after the other.
@@ -64,7 +64,7 @@ package enum Hold: Codable, Hashable, Sendable {
         case .newerImage(let disk, _, _): event.replaces(disk) || event == .confirmed
         case .crashesHosts: [.confirmed, .started].contains(event)
         case .leftDisk: event == .trailCompared
-        case .definitionInDoubt(let host, _, _): [.confirmed, .copyCompared(host: host)].contains(event)
+        case .definitionAmbiguous(let host, _, _): [.confirmed, .copyCompared(host: host)].contains(event)
         case .mayRunAnywhere: [.confirmed, .found].contains(event)
         case .definitionUnknown(.reportLost), .definitionUnknown(.downWhileOff):
             [.confirmed, .runReported, .hostReturned, .storedDefinitionRead].contains(event)
@@ -77,7 +77,7 @@ package enum Hold: Codable, Hashable, Sendable {
 
     /// The host whose copy of the definition the hold is about.
     package var hostOfCopy: String? {
-        if case .definitionInDoubt(let host, _, _) = self { host } else { nil }
+        if case .definitionAmbiguous(let host, _, _) = self { host } else { nil }
     }
 
     /// The disks that the hold offers to the operator in place of the recorded one.
@@ -105,8 +105,8 @@ extension Hold: CustomStringConvertible {
             "its definition has the old disk \(disk), but it last wrote to \(successors.joined(separator: ", "))"
         case .definitionUnknown(let cause):
             "its disks may have changed without the pool's knowledge: \(cause.words)"
-        case .definitionInDoubt(let host, let disks, let recorded):
-            "it is in doubt which definition is the newest: that on \(host) has \(Hold.words(disks)), and the"
+        case .definitionAmbiguous(let host, let disks, let recorded):
+            "it is not known which definition is the newest: that on \(host) has \(Hold.words(disks)), and the"
                 + " pool's has \(Hold.words(recorded))"
         case .definitionTooLarge(let detail): "its live definition cannot be stored: \(detail)"
         case .crashesHosts(let hosts):
@@ -126,7 +126,7 @@ extension Hold: CustomStringConvertible {
         return switch self {
         case .blockJob, .newerImage: "\(edit), or confirm them with 'holdfast vm start --force'"
         case .leftDisk(let disk, _): "\(edit), or go back with 'holdfast vm start --accept-old-disk \(disk)'"
-        case .definitionInDoubt(let host, _, _):
+        case .definitionAmbiguous(let host, _, _):
             "to use that of \(host), copy it to \(home) with 'virsh dumpxml' and 'virsh define'; to use the"
                 + " pool's, run 'holdfast vm start --force'"
         case .definitionUnknown:

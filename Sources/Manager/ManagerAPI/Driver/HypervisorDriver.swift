@@ -218,24 +218,24 @@ package protocol HypervisorDriver: AnyObject {
     /// host's name.
     func advance(_ moves: [DiskMove], on host: String) -> [DiskMoveStep]
 
-    // MARK: Trials
+    // MARK: Test failovers
 
-    // A trial proves a start with a *stand-in*: a paused copy without data. There is one at a time.
+    // A test failover proves a start with a *test VM*: a paused copy without data. There is one at a time.
 
     /// A tracked VM that can be tried now, and has an untried change that is at least `delay` old.
     ///
-    /// A failed trial is due again after `delay`, and then after twice as long each time.
-    func dueTrial(after delay: TimeSpan) -> String?
+    /// A failed test failover is due again after `delay`, and then after twice as long each time.
+    func dueTestFailover(after delay: TimeSpan) -> String?
     /// Why this host does not try the VM now; nil if it can.
-    func refusal(ofTrial uuid: String) -> TrialOutcome?
-    /// Begins a trial; its result is reported at once if `isAwaited`, and otherwise in a later batch.
-    func beginTrial(of uuid: String, isAwaited: Bool)
-    /// Whether a stand-in may exist.
+    func refusal(ofTestFailover uuid: String) -> TestFailoverOutcome?
+    /// Begins a test failover; its result is reported at once if `isAwaited`, and otherwise in a later batch.
+    func beginTestFailover(of uuid: String, isAwaited: Bool)
+    /// Whether a test VM may exist.
     var isTrying: Bool { get }
-    /// Kills the stand-in, so that the trial ends without a result.
-    func abortTrial()
-    /// How the last trial has ended, once `isTrying` is false.
-    var lastTrial: TrialOutcome { get }
+    /// Kills the test VM, so that the test failover ends without a result.
+    func abortTestFailover()
+    /// How the last test failover has ended, once `isTrying` is false.
+    var lastTestFailover: TestFailoverOutcome { get }
 }
 
 /// Why the daemon does not permit a start at the moment.
@@ -264,7 +264,7 @@ package enum HypervisorError: Error, Hashable, Sendable, CustomStringConvertible
     /// A start could destroy the guest's data, so it needs the operator's confirmation; nothing runs.
     case held(name: String, Hold)
 
-    /// The message for log and ledger.
+    /// The message for log and history.
     package var description: String {
         switch self {
         case .notPermitted(let reason): "not permitted now: \(reason)"

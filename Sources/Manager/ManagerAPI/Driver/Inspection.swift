@@ -70,7 +70,7 @@ package struct TrackedVM: Hashable, Sendable {
     package var uuid: String
     package var definition: String
     /// Whether the VM should run; if so it is checked again and again, otherwise only once.
-    package var isWantedOn: Bool
+    package var isDesiredOn: Bool
     package var firmware: FirmwarePlan
     package var name = ""
     /// The `ContentHash` of `definition`.
@@ -95,10 +95,10 @@ package struct TrackedVM: Hashable, Sendable {
     /// How many migrations of the VM's present run have failed.
     package var failedMigrations = 0
 
-    package init(uuid: String, definition: String, isWantedOn: Bool, firmware: FirmwarePlan) {
+    package init(uuid: String, definition: String, isDesiredOn: Bool, firmware: FirmwarePlan) {
         self.uuid = uuid
         self.definition = definition
-        self.isWantedOn = isWantedOn
+        self.isDesiredOn = isDesiredOn
         self.firmware = firmware
     }
 }
@@ -142,6 +142,13 @@ package struct EmulatorSetup: Codable, Hashable, Sendable {
 }
 
 /// What a host's driver has found out about the pool's VMs.
+///
+/// The driver assembles it in each turn of the manager's loop, from what its background threads found last.
+/// It travels in the host's `ManagerReport`, and `HostFitness` compares those of all hosts.
+///
+/// It has facts about the host and the VMs' disks. The results of the standby checks, which expire, are in
+/// `StandbyReport`. A missing entry means that nothing was found, and not that a check has passed. Empty
+/// collections are nil, to keep the report small.
 package struct Inspection: Codable, Hashable, Sendable {
     /// By firmware file: the serial of the newest copy that this host reaches.
     package var firmware: [String: Int] = [:]
@@ -154,8 +161,8 @@ package struct Inspection: Codable, Hashable, Sendable {
     package var rawFiles: [String: [String]]?
     /// The UUIDs of the VMs whose memory the hypervisor has saved, to resume them later.
     package var saved: [String]?
-    package var proofs: TrialTimes?
-    /// Nil from a manager that knows no trials.
+    package var proofs: TestFailoverTimes?
+    /// Nil from a manager that knows no test failovers.
     package var versions: HypervisorVersions?
     /// Nil until libvirt has answered.
     package var emulator: EmulatorSetup?

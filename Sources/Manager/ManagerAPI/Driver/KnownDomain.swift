@@ -32,15 +32,15 @@ package struct DefinitionQuery: Hashable, Sendable {
     /// Otherwise only a running guest counts.
     package var isHome: Bool
     /// A guest that has ended is to be restarted, with the devices that were plugged into it.
-    package var isWantedOn: Bool
+    package var isDesiredOn: Bool
     /// The snapshots and checkpoints are those of `former`, because the hypervisor may lack them.
     package var keepsHistory = false
 
-    package init(uuid: String, former: String, isHome: Bool, isWantedOn: Bool) {
+    package init(uuid: String, former: String, isHome: Bool, isDesiredOn: Bool) {
         self.uuid = uuid
         self.former = former
         self.isHome = isHome
-        self.isWantedOn = isWantedOn
+        self.isDesiredOn = isDesiredOn
     }
 }
 

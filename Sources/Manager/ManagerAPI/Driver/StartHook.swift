@@ -5,7 +5,7 @@ package enum StartHook {
     /// Where libvirt looks for the hook.
     package static let path = "/etc/libvirt/hooks/qemu.d/holdfast"
     /// What the hook shares with the manager and `vm allow-start` during one boot.
-    package static let folder = "/run/libvirt/holdfast"
+    package static let directory = "/run/libvirt/holdfast"
     /// The manager refuses a start that it has not admitted within this time.
     package static let decisionLimit = TimeSpan.seconds(6)
     /// The hook gives up after this time; libvirt lists no domain while it waits.

@@ -23,7 +23,7 @@ package struct PoolFigures: Sendable {
     package var failuresTolerated: Int?
     /// How many host failures the pool has to tolerate; nil if that is not configured.
     package var failuresToTolerate: Int?
-    package var totals = LedgerTotals()
+    package var totals = HistoryTotals()
 
     package init() {}
 }
@@ -60,7 +60,7 @@ extension MetricsText {
     package mutating func addPool(_ pool: PoolFigures, withEachVM: Bool) {
         gauge(
             "pool_failures_tolerated",
-            "How many more hosts may fail with room for every protected VM.",
+            "How many more hosts may fail with capacity for every protected VM.",
             pool.failuresTolerated
         )
         gauge(
@@ -114,7 +114,7 @@ extension MetricsText {
         }
         gauge("vm_down", "Whether a VM should run and is not known to.")
         for vm in vms {
-            add(["vm": vm.name], vm.isWantedOn && !vm.state.runs)
+            add(["vm": vm.name], vm.isDesiredOn && !vm.state.runs)
         }
         gauge("vm_protection", "Whether a running VM is protected, unverified or at risk.")
         for vm in vms {
@@ -124,7 +124,7 @@ extension MetricsText {
         for vm in vms { add(["vm": vm.name], vm.failures) }
     }
 
-    private mutating func addTotals(_ totals: LedgerTotals) {
+    private mutating func addTotals(_ totals: HistoryTotals) {
         // Start at 0: Prometheus misses the first increase of a counter that did not exist before.
         let starts = totals.starts.merging(["requested": 0, "host-lost": 0, "crashed": 0]) { count, _ in count
         }
@@ -134,10 +134,10 @@ extension MetricsText {
             "failover_duration_seconds",
             "From a host's last sign of life until one of its VMs ran again."
         )
-        add([:], histogram: totals.failovers["total"] ?? LedgerTotals.noFailovers)
+        add([:], histogram: totals.failovers["total"] ?? HistoryTotals.noFailovers)
         histogram("failover_phase_duration_seconds", "How long each phase of those failovers took.")
         for (phase, _) in FailoverTimes().phases {
-            add(["phase": phase], histogram: totals.failovers[phase] ?? LedgerTotals.noFailovers)
+            add(["phase": phase], histogram: totals.failovers[phase] ?? HistoryTotals.noFailovers)
         }
         gauge("failover_last_phase_seconds", "How long each phase of the newest failover took.")
         for (phase, milliseconds) in totals.lastFailover?.phases ?? [] {

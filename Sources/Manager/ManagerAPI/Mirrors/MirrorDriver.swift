@@ -54,7 +54,7 @@ package enum MirrorAction: Hashable, Sendable {
     case tune(MirrorTuning)
 }
 
-/// The options of an attached disk that change during its life; safety depends on none of them.
+/// The options of an attached disk that change during its incarnation; safety depends on none of them.
 package struct MirrorTuning: Hashable, Sendable {
     /// The highest rate of a resync, in MiB a second.
     package let resyncRate: Int

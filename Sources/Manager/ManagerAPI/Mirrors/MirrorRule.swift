@@ -12,7 +12,13 @@ package enum MirrorClaim: String, Codable, Sendable {
 
 /// Decides for one side of a mirror, so that each acknowledged write is on every copy that the pool may use.
 ///
-/// The properties are its inputs. protocol.md states the clauses, and exhaustive.md describes their check.
+/// The properties are its inputs, and it keeps nothing between two questions. `MirrorController` fills one in
+/// from DRBD's state and both hosts' claims, on the manager's main thread, and has the `MirrorDriver` carry
+/// the actions out.
+///
+/// A side writes alone only after its claim is on the statefile, and a later reading shows none of the peer's
+/// that forbids it. protocol.md states the clauses, and exhaustive.md describes the search that runs this
+/// same code against `DRBDModel`.
 package struct MirrorRule: Sendable {
     /// What this host needs the disk for.
     package enum Use: Sendable {

@@ -19,7 +19,7 @@ package struct PlacementRule: Codable, Hashable, Sendable {
     package var hosts: [String: Int]?
     /// A VM stays down rather than break the rule; otherwise the rule is a preference.
     package var isRequired = false
-    /// The pool migrates VMs by itself to mend a broken rule.
+    /// The pool migrates VMs by itself to repair a broken rule.
     package var failsBack = false
     /// The operator has not made the rule: `name` is something that only one VM on a host can have.
     package var isClaim: Bool?

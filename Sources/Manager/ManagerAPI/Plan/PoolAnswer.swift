@@ -115,7 +115,7 @@ package enum MemoryText {
 
 extension PoolAnswer.Explanation {
     /// What breaks the plan, in one sentence.
-    package var sentence: String {
+    package var message: String {
         guard isProven else {
             return "no plan was found within the bound of the search, so it counts as not possible"
         }

@@ -10,8 +10,8 @@ package struct HostAnswer: Codable, Hashable, Sendable {
     package var code: String?
     /// What the host has measured for an audit.
     package var audit: HostAudit?
-    /// How the VM's stand-in has fared.
-    package var trial: TrialOutcome?
+    /// How the VM's test VM has fared.
+    package var testFailover: TestFailoverOutcome?
     /// The fence agents that the host has tested.
     package var levels: [FenceListReport.Level]?
     /// For the operator who asked hosts: what each of them has answered, by name.

@@ -90,7 +90,7 @@ package struct SubmitCommand: AdminCommand {
     package typealias Reply = RequestStatus
     package static let name = "submit"
     package var request: AnyRequest
-    /// The operator's name, for the ledger.
+    /// The operator's name, for the history.
     package var by: String?
 
     package init(_ request: any Request, by: String?) {

@@ -30,7 +30,7 @@ extension AnyRequest {
         "task/audit": AuditRequest.self,
         "task/order": HostOrderRequest.self,
         "task/protection": ProtectionRequest.self,
-        "task/standIn": StandInRequest.self,
+        "task/testVM": TestVMRequest.self,
         "task/testAgents": TestAgentsRequest.self,
         "task/verifyAgents": VerifyAgentsRequest.self,
     ]
@@ -136,7 +136,7 @@ package struct MaintenanceRequest: Request {
     package var restarts = false
     /// Set if the empty host reboots, and then gets its VMs back; the manager fills in its present boot.
     package var rebootsFrom: String?
-    /// For the ledger; the manager fills it in.
+    /// For the history; the manager fills it in.
     package var hostName: String?
 
     package init(host: Int, isOn: Bool) {
@@ -255,8 +255,8 @@ extension StartAttempt: Request {
     package var addressee: Addressee { .hook }
 }
 
-/// Hosts start a stand-in for a VM, and each answers with a `TrialOutcome`.
-package struct StandInRequest: Request {
+/// Hosts start a test VM for a VM, and each answers with a `TestFailoverOutcome`.
+package struct TestVMRequest: Request {
     package var uuid: String
     /// A host's name; nil for all.
     package var host: String?
@@ -316,11 +316,11 @@ package struct HostOrderRequest: Request {
 
 /// What a daemon does only to its own host.
 package enum HostOrder: String, Codable, Sendable {
-    case clearHoldOut, emergencyDisable
+    case clearQuarantine, emergencyDisable
 
     package func command(by name: String?) -> any DaemonOrder {
         switch self {
-        case .clearHoldOut: ClearHoldOutCommand(by: name)
+        case .clearQuarantine: ClearQuarantineCommand(by: name)
         case .emergencyDisable: EmergencyDisableCommand(isConfirmed: true, by: name ?? "")
         }
     }

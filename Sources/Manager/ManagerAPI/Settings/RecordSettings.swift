@@ -19,7 +19,7 @@ package struct RecordSettings: Codable, Hashable, Sendable {
     package var allowsOvercommit: Bool?
     /// The maximum number of VMs that migrate at once.
     package var parallelMoves: Int?
-    /// The shared folder for copies of UEFI variables and TPM state.
+    /// The shared directory for copies of UEFI variables and TPM state.
     package var guestStateDirectory: String?
     /// How long a VM stays on the only host that has lost its disks, in seconds; 0: no limit.
     package var storageLossSeconds: Int?
@@ -28,7 +28,7 @@ package struct RecordSettings: Codable, Hashable, Sendable {
     /// Each VM that somebody defines is protected.
     package var protectsNewVMs: Bool?
     /// How long after a change the hosts try a VM by themselves, in seconds; 0: never.
-    package var trialDelaySeconds: Int?
+    package var testFailoverDelaySeconds: Int?
     /// The section `[alerts]` as TOML; nil until it is set for the first time.
     package var alerts: String?
     /// How long all VMs together may take to stop when the whole pool shuts down, in seconds.
@@ -58,13 +58,14 @@ package struct RecordSettings: Codable, Hashable, Sendable {
     package static let defaultParallelMoves = 2
     package static let defaultStorageLossSeconds = 60
     private static let defaultMigrationLimitSeconds = 600
-    private static let defaultTrialDelaySeconds = 600
+    private static let defaultTestFailoverDelaySeconds = 600
     private static let alertsLimitBytes = 16 << 10
 
     package var migrationLimit: Int { migrationLimitSeconds ?? RecordSettings.defaultMigrationLimitSeconds }
     /// Nil if the hosts try no VM by themselves.
-    package var trialDelay: Int? {
-        trialDelaySeconds == 0 ? nil : trialDelaySeconds ?? RecordSettings.defaultTrialDelaySeconds
+    package var testFailoverDelay: Int? {
+        testFailoverDelaySeconds == 0
+            ? nil : testFailoverDelaySeconds ?? RecordSettings.defaultTestFailoverDelaySeconds
     }
     /// The migration limit during a shutdown, capped so that guests stop well before systemd forces a reboot
     /// at 30 minutes.
@@ -106,7 +107,7 @@ package struct RecordSettings: Codable, Hashable, Sendable {
         try read(.storageLossSeconds, into: &storageLossSeconds)
         try read(.migrationLimitSeconds, into: &migrationLimitSeconds)
         try read(.protectsNewVMs, into: &protectsNewVMs)
-        try read(.trialDelaySeconds, into: &trialDelaySeconds)
+        try read(.testFailoverDelaySeconds, into: &testFailoverDelaySeconds)
         try read(.alerts, into: &alerts)
         try read(.shutdownLimitSeconds, into: &shutdownLimitSeconds)
         try read(.staysWithoutUplink, into: &staysWithoutUplink)
@@ -179,7 +180,7 @@ extension RecordSettings: SettingsTable {
             "guest-state-directory",
             \.guestStateDirectory,
             SettingKind.text("an absolute path") { $0.hasPrefix("/") }.optional(),
-            "An existing shared folder for copies of UEFI variables and TPM state."
+            "An existing shared directory for copies of UEFI variables and TPM state."
         ),
         SettingRow(
             "on-guest-storage-loss",
@@ -195,9 +196,11 @@ extension RecordSettings: SettingsTable {
         ),
         SettingRow(
             "test-failover-after",
-            \.trialDelaySeconds,
-            SettingKind.seconds(1...86_400).or("never", for: 0).optional(default: defaultTrialDelaySeconds),
-            "How long after a change of a libvirt VM or a host the pool tries the VM with a stand-in."
+            \.testFailoverDelaySeconds,
+            SettingKind.seconds(1...86_400).or("never", for: 0).optional(
+                default: defaultTestFailoverDelaySeconds
+            ),
+            "How long after a change of a libvirt VM or a host the pool tries the VM with a test VM."
         ),
         SettingRow(
             "host-crash-window",

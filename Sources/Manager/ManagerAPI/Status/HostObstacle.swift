@@ -268,7 +268,7 @@ extension HostObstacle {
         case .hypervisorDown: ("hypervisor-down", "gets no answer from its hypervisor")
         case .cannotStartDomains(let error): ("cannot-start-domains", "cannot start any domain: \(error)")
         case .testFailoverFailed(let error):
-            ("test-failover-failed", "has failed to start a stand-in: \(error)")
+            ("test-failover-failed", "has failed to start a test VM: \(error)")
         case .definitionRefused(let error): ("definition-refused", "cannot run its definition: \(error)")
         case .cpuModel(let model): ("cpu-model", "does not support the CPU model \(model)")
         case .tooFewCPUs(let count, let needed): ("too-few-cpus", "has \(count) CPUs, \(needed) are needed")

@@ -6,7 +6,7 @@ package enum MigrationObstacle: Codable, Explained {
     // The VM can restart elsewhere, but it cannot migrate.
     /// `part` names an element of the definition that libvirt does not migrate.
     case definition(part: String)
-    case localDisk(disk: String), sharedTPMState, sharedFolder
+    case localDisk(disk: String), sharedTPMState, sharedDirectory
 
     // The VM cannot migrate for the time being.
     case disksMoving(vm: String), blockJob, held(hold: Hold)
@@ -27,10 +27,10 @@ package enum MigrationObstacle: Codable, Explained {
                 "its TPM state is on shared storage, where its swtpm cannot migrate; install swtpm 0.8"
                     + " or later and restart the VM, or use guest-state-directory instead"
             )
-        case .sharedFolder:
+        case .sharedDirectory:
             (
-                "shared-folder",
-                "its shared folder migrates only with libvirt 10.5 and virtiofsd 1.11, or later ones"
+                "shared-directory",
+                "its shared directory migrates only with libvirt 10.5 and virtiofsd 1.11, or later ones"
             )
         case .disksMoving(let vm):
             ("disks-moving", "its disks are being moved; wait, or run 'holdfast vm move-disk \(vm) --cancel'")

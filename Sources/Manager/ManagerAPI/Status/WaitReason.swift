@@ -6,7 +6,7 @@ package indirect enum WaitReason: Codable, Explained {
     // A start.
     case poolInactive(state: String), held(holds: [Hold], home: String?)
     /// The record may be an old one: it comes from a backup, or else a record area could not be read.
-    case recordInDoubt(hosts: [String], isRestored: Bool)
+    case recordUnverified(hosts: [String], isRestored: Bool)
     case importAwaitsHosts(hosts: [String]), hostRebooting(host: String), groupMigrating(vm: String)
     case imageChanging(disk: String), conflict(cause: VMConflict), savedImage(host: String), inUse(
         host: String,
@@ -84,9 +84,9 @@ package indirect enum WaitReason: Codable, Explained {
                         separator: "; also, "
                     )
             )
-        case .recordInDoubt(let hosts, let isRestored):
+        case .recordUnverified(let hosts, let isRestored):
             (
-                "record-in-doubt",
+                "record-unverified",
                 "\(isRestored ? "VMs came from a backup" : "a record area could not be read"), so nothing is"
                     + " started until every host of the pool has said what it runs; waiting for \(hosts.listed)"
             )

@@ -1,4 +1,4 @@
-/// One life of a host, as a storage server knows it; the server keeps the host's disk locks for it.
+/// One incarnation of a host, as a storage server knows it; the server keeps the host's disk locks for it.
 ///
 /// The core passes these values from the hosts' reports to a `DiskBackend` without reading them.
 package enum DiskClient: Hashable, Sendable {

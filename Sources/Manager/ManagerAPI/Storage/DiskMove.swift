@@ -1,18 +1,18 @@
 /// Moves the disks of a VM to other storage.
 package struct MoveDisksRequest: Request {
     package enum Target: Codable, Hashable, Sendable, CustomStringConvertible {
-        case folder(path: String)
-        /// A storage pool of libvirt that keeps files in a folder.
+        case directory(path: String)
+        /// A storage pool of libvirt that keeps files in a directory.
         case pool(name: String)
-        /// A folder that only the VM's host needs to have.
-        case localFolder(path: String)
+        /// A directory that only the VM's host needs to have.
+        case localDirectory(path: String)
         case mirror(DiskMirror.Layout)
 
         /// Whether every host must reach the target.
         package var isShared: Bool {
             switch self {
-            case .folder, .pool: true
-            case .localFolder, .mirror: false
+            case .directory, .pool: true
+            case .localDirectory, .mirror: false
             }
         }
 
@@ -20,7 +20,7 @@ package struct MoveDisksRequest: Request {
 
         package var description: String {
             switch self {
-            case .folder(let path), .localFolder(let path): path
+            case .directory(let path), .localDirectory(let path): path
             case .mirror(let layout): "a mirror with \(layout.partner)"
             case .pool(let name): "the storage pool '\(name)'"
             }

@@ -1,7 +1,7 @@
 /// An NFS mount of a host, and the name under which the server keeps that host's locks.
 package struct NFSMount: Codable, Hashable, Sendable {
     /// The mount point.
-    package var folder: String
+    package var directory: String
     /// The server's numeric address.
     package var server: String
     package var port: UInt16 = 2049
@@ -16,15 +16,15 @@ package struct NFSMount: Codable, Hashable, Sendable {
     /// NFSv3: the address from which this host reaches the server.
     package var ownAddress: String?
 
-    package init(folder: String, server: String, version: String) {
-        self.folder = folder
+    package init(directory: String, server: String, version: String) {
+        self.directory = directory
         self.server = server
         self.version = version
     }
 
     /// Whether `path` is the mount point or lies below it; links are not followed.
     package func holds(_ path: String) -> Bool {
-        path == folder || path.hasPrefix(folder == "/" ? folder : folder + "/")
+        path == directory || path.hasPrefix(directory == "/" ? directory : directory + "/")
     }
 
     /// Whether the server cannot tell the hosts of the two mounts apart.

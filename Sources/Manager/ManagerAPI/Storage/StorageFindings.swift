@@ -28,7 +28,9 @@ package enum StorageFindings {
         for (host, own) in mounts {
             for disk in disks {
                 guard
-                    let mount = own.filter({ $0.holds(disk) }).max(by: { $0.folder.count < $1.folder.count })
+                    let mount = own.filter({ $0.holds(disk) }).max(by: {
+                        $0.directory.count < $1.directory.count
+                    })
                 else { continue }
                 let isShared = mounts.contains { $0 != host && $1.contains { $0.sharesClient(with: mount) } }
                 guard let text = weakness(of: mount, isShared: isShared) else { continue }
@@ -41,21 +43,22 @@ package enum StorageFindings {
     private static func weakness(of mount: NFSMount, isShared: Bool) -> String? {
         if isShared, let client = mount.client {
             return "the NFS client has the same name, '\(client)': these hosts take each other's locks away."
-                + " Give each its own host name, and mount \(mount.folder) again"
+                + " Give each its own host name, and mount \(mount.directory) again"
         }
         if !mount.version.hasPrefix("4") {
             return
-                "\(mount.folder) is mounted with NFSv\(mount.version): Linux's server does not enforce QEMU's"
+                "\(mount.directory) is mounted with NFSv\(mount.version): Linux's server does not enforce QEMU's"
                 + " locks, and no server confirms that it has dropped a dead host's. Mount it with vers=4.1"
         }
         guard mount.client != nil else {
             return
-                "\(mount.folder) is not mounted with NFSv4.1 or later, plain TCP and sec=sys: a dead host's locks"
+                "\(mount.directory) is not mounted with NFSv4.1 or later, plain TCP and sec=sys: a dead host's locks"
                 + " stay until its lease runs out, which can take 105 s"
         }
         guard let lease = mount.leaseSeconds, lease < shortestLeaseSeconds else { return nil }
         return
-            "the server of \(mount.folder) has a lease of \(lease) s: a longer outage of the network can cost the VM a"
+            "the server of \(mount.directory) has a lease of \(lease) s: a longer outage of the network can cost the"
+            + " VM a"
             + " restart. The master frees a dead host's locks itself, so set lease-time (Linux) or Lease_Lifetime"
             + " (nfs-ganesha) as high as the server allows; 300 s outlasts a switch's reboot"
     }

@@ -8,7 +8,7 @@ package struct PoolAlert: Hashable, Sendable {
     /// What the alert is about: a host or a VM; empty for the pool.
     package var subject: String
     /// What happened and what follows.
-    package var sentence: String
+    package var message: String
     /// The identity of the VM that the alert is about.
     package var uuid: String?
     /// The code of the condition that begins or ends; nil for a single event.
@@ -16,10 +16,10 @@ package struct PoolAlert: Hashable, Sendable {
     /// The condition that begins; nil for an end or a single event.
     package var condition: Condition?
 
-    init(_ kind: EventKind, _ subject: String, _ sentence: String) {
+    init(_ kind: EventKind, _ subject: String, _ message: String) {
         self.kind = kind
         self.subject = subject
-        self.sentence = sentence
+        self.message = message
     }
 
     /// The alert for a condition that has lasted; nil if its kind has none.
@@ -35,8 +35,8 @@ package struct PoolAlert: Hashable, Sendable {
         self.init(event, about: condition, text)
     }
 
-    private init(_ kind: EventKind, about condition: Condition, _ sentence: String) {
-        self.init(kind, condition.subject.name, sentence)
+    private init(_ kind: EventKind, about condition: Condition, _ message: String) {
+        self.init(kind, condition.subject.name, message)
         uuid = condition.details["uuid"]
         code = condition.code.rawValue
     }

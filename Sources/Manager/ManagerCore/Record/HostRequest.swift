@@ -16,7 +16,7 @@ package struct HostRequest: Codable, Hashable, Sendable {
 
     /// Unique: host, run of its manager, count.
     package var id: String
-    /// The operator's name, for the ledger.
+    /// The operator's name, for the history.
     package var by: String
     package var request: AnyRequest
     package var askedAt = MonotonicInstant.distantPast

@@ -54,10 +54,10 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var mayRestart = true
     /// Peers that reach the statefile keep this host alive without it.
     package var isVouched = false
-    /// When the daemon saw each step of the newest loss of each host; only the ledger uses it.
+    /// When the daemon saw each step of the newest loss of each host; only the history uses it.
     package var losses: [LossReport] = []
-    /// The lives that a view removed as failed, and that are not certified dead yet.
-    package var failed: [FailedLife] = []
+    /// The incarnations that a view removed as failed, and that are not certified dead yet.
+    package var failed: [FailedIncarnation] = []
     /// By row: the managers' beats from the slots; the loop removes them, so that they count as no change.
     package var beats: [ManagerBeat?] = []
     /// As in `LivesetReport`; the loop removes it like `beats`.
@@ -97,7 +97,7 @@ package struct LivesetSnapshot: Hashable, Sendable {
     /// Only then is silence its manager's fault.
     func canReport(_ row: Int) -> Bool { members[row] != nil && storageLive.contains(row) }
 
-    /// The certificate for a life of `host`, if this host issued one for it or a later one.
+    /// The certificate for an incarnation of `host`, if this host issued one for it or a later one.
     func certificate(for host: Int, number: UInt32) -> CertificateReport? {
         certificates.first { $0.index == host && $0.number >= number }
     }

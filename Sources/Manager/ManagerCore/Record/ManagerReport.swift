@@ -45,12 +45,20 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
 }
 
 /// What one host's manager says of its host: the evidence on which the master decides ([ACT-1], [ACT-3]).
+///
+/// `OrderFollower` makes it on the manager's main thread, and only that host writes it, into its own area of
+/// the statefile. Each report replaces the one before. The last one outlives the host, and a restarted
+/// manager continues from it.
+///
+/// A report is binding. `running` has every guest that runs or may be starting. Within one boot, `epoch`
+/// never falls, and the host starts nothing for an earlier epoch. Read reports through `Evidence`, which
+/// leaves out those of an earlier incarnation.
 package struct ManagerReport: Codable, Hashable, Sendable {
     /// The host's row.
     package var host: Int
     /// The boot in which the report was written.
     package var boot: String
-    /// The admitted incarnation number; 0 when the host was not admitted in this life.
+    /// The admitted incarnation number; 0 when the host was not admitted in this incarnation.
     package var number: UInt32 = 0
     /// The newest epoch that this manager saw its host adopt; it starts nothing for earlier epochs.
     package var epoch: UInt64 = 0
@@ -77,8 +85,8 @@ package struct ManagerReport: Codable, Hashable, Sendable {
     package var beat: UInt64 = 0
     /// This host's clock at that beat, in seconds since 1970.
     package var beatWallSeconds: Int64?
-    /// The last life of an earlier boot that a view has admitted; nil if none is known.
-    package var formerLife: FormerLife?
+    /// The last incarnation of an earlier boot that a view has admitted; nil if none is known.
+    package var formerIncarnation: FormerIncarnation?
     /// Nil unless the host's former boot has ended with a failure.
     package var formerFailure: FormerFailure?
     /// Facts about the host; nil if its manager does not report them.
@@ -92,13 +100,13 @@ package struct ManagerReport: Codable, Hashable, Sendable {
     package static let silence = TimeSpan.seconds(20)
 
     package struct FormerFailure: Codable, Hashable, Sendable {
-        package var life: UInt32
+        package var incarnation: UInt32
         package var wasFenced: Bool
     }
 
-    package struct FormerLife: Codable, Hashable, Sendable {
+    package struct FormerIncarnation: Codable, Hashable, Sendable {
         package var number: UInt32
-        /// When the former life last ran guests, or its last beat, in seconds since 1970.
+        /// When the former incarnation last ran guests, or its last beat, in seconds since 1970.
         package var endedAt: Int64?
     }
 

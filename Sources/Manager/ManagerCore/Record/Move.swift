@@ -134,8 +134,8 @@ extension PoolRecord {
         wallSeconds: Int64,
         name: (Int) -> String
     ) {
-        func log(_ kind: LedgerKind, _ host: Int?, _ orderID: StartOrderID?, _ text: String) {
-            ledger.add(
+        func log(_ kind: HistoryEntryKind, _ host: Int?, _ orderID: StartOrderID?, _ text: String) {
+            history.add(
                 kind,
                 vm: vm,
                 host: host,

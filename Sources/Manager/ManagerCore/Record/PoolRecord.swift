@@ -1,7 +1,15 @@
 import DaemonAPI
 package import ManagerAPI
 
-/// The pool's VMs, where each may run, and why; only the master writes it.
+/// The pool's VMs, where each may run, and why.
+///
+/// Only the acting master makes a new record, in a `RecordTransaction` on its manager's main thread. The
+/// record takes effect once the master's area on the statefile has it ([ACT-2]). Every host reads it, and
+/// keeps the newest one in its `LocalCopy`. A new master continues from the newest record of any area.
+///
+/// `vms` is sorted by name, and no name occurs twice. Each change raises `version`, and a host never acts on
+/// an older version than one that it has reported. What hosts observe is not here, but in their
+/// `ManagerReport`s.
 package struct PoolRecord: Codable, Hashable, Sendable {
     /// Determines which of two records is newer.
     package var version: RecordVersion
@@ -16,7 +24,7 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     /// The definitions by content hash: the driver's own text.
     package private(set) var definitions: [String: String] = [:]
     /// What was decided and why.
-    @Boxed package var ledger = Ledger()
+    @Boxed package var history = PoolHistory()
     /// The number of the next order.
     package var nextOrderID: UInt64 = 1
     /// The answers to operators' requests, newest last; a host drops its request when it sees the answer.
@@ -100,6 +108,7 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     mutating func update(_ name: String, _ change: (inout VMEntry) -> Void) {
         guard let index = index(of: name) else { return }
         change(&vms[index])
+        precondition(vms[index].name == name, "only a rename changes a name, so that the VMs stay sorted")
     }
 
     /// Adds a VM that is not there yet, with its definition.
@@ -119,9 +128,9 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     }
 
     package mutating func rename(_ name: String, to newName: String) {
-        update(name) { $0.name = newName }
+        if let index = index(of: name) { vms[index].name = newName }
         vms.sort { $0.name < $1.name }
-        ledger.rename(name, to: newName)
+        history.rename(name, to: newName)
         replaceInRules(name, by: newName)
     }
 

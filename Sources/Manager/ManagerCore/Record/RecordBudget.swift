@@ -16,9 +16,9 @@ package struct RecordBudget: Sendable {
         self.storedSize = storedSize
     }
 
-    var newVMBytes: Int { RecordRoom.limitBytes(ofArea: bytes) }
+    var newVMBytes: Int { RecordCapacity.limitBytes(ofArea: bytes) }
 
-    /// How many outages the ledger keeps; they take a twentieth of the area at most.
+    /// How many outages the history keeps; they take a twentieth of the area at most.
     var outageLimit: Int { min(bytes / 512, 2048) }
     var failureLimit: Int { outageLimit / 8 }
 
@@ -27,7 +27,7 @@ package struct RecordBudget: Sendable {
         let unstored = record.definitions.lazy.filter { stored.definitions[$0.key] == nil }.map(\.value)
         let definitions = stored.bytes + size(of: Array(unstored) + texts)
         return max(
-            (record.vms.count + vmCount) * RecordRoom.stateBytes + definitions,
+            (record.vms.count + vmCount) * RecordCapacity.stateBytes + definitions,
             definitions * definitionFactor
         )
     }
@@ -37,12 +37,12 @@ package struct RecordBudget: Sendable {
         texts.isEmpty ? 0 : storedSize(Array(texts.sorted().joined(separator: "\n").utf8))
     }
 
-    package func room(for record: PoolRecord) -> RecordRoom {
-        RecordRoom(
+    package func room(for record: PoolRecord) -> RecordCapacity {
+        RecordCapacity(
             vmCount: record.vms.count,
             usedBytes: usedBytes(record),
             areaBytes: bytes,
-            usualBytes: RecordRoom.stateBytes + RecordRoom.usualDefinitionBytes
+            usualBytes: RecordCapacity.stateBytes + RecordCapacity.usualDefinitionBytes
         )
     }
 }

@@ -2,7 +2,7 @@ import ManagerAPI
 
 /// Why a record area cannot be read or written.
 package enum RecordError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The content is larger than the room for it.
+    /// The content is larger than the capacity for it.
     case tooLarge(bytes: Int, limitBytes: Int)
     /// The content is not what this program writes.
     case malformed(String)
@@ -17,7 +17,7 @@ package enum RecordError: Error, Hashable, Sendable, CustomStringConvertible {
         switch self {
         case .tooLarge(let bytes, let limit):
             "the pool record was not written: it needs \(bytes) bytes and a record area holds \(limit);"
-                + " \(RecordRoom.remedy)"
+                + " \(RecordCapacity.remedy)"
         case .malformed(let reason): "the pool record cannot be read: \(reason)"
         case .restless(let row):
             "the record area of row \(row) changed each time it was read; it is read again"

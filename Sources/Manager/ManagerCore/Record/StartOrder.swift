@@ -23,15 +23,15 @@ package enum StartCause: String, Codable, Sendable {
 /// An order to start a VM on a host; the VM may be running there until the opposite is proved.
 ///
 /// While a VM has a start order, no other host may start it. An order ends in only three cases. (1) The
-/// host's life is certified dead. (2) The host has shown the master's epoch and reports that the start failed
-/// or the guest ended. (3) The host has shown the master's epoch and does not run the VM, and the order is
-/// from an earlier epoch, so the host can no longer begin it.
+/// host's incarnation is certified dead. (2) The host has shown the master's epoch and reports that the start
+/// failed or the guest ended. (3) The host has shown the master's epoch and does not run the VM, and the
+/// order is from an earlier epoch, so the host can no longer begin it.
 ///
 /// A migrating VM has two orders, from before the destination prepares until one host no longer has the VM.
 package struct StartOrder: Codable, Hashable, Sendable {
     /// The host's row.
     package var host: Int
-    /// The life of the host that the order is for.
+    /// The incarnation of the host that the order is for.
     package var number: UInt32
     /// The order's own name.
     package var orderID: StartOrderID
@@ -85,7 +85,7 @@ package struct OrderRelease: Codable, Hashable, Sendable {
     package var cause: StartCause
     /// The VM's previous host; nil if it never had one.
     package var host: Int?
-    /// The proof that the host's life is over, where that is the reason.
+    /// The proof that the host's incarnation is over, where that is the reason.
     package var proofs: [CertificateReport]
     /// What has happened.
     package var end: RunEnd

@@ -23,7 +23,8 @@ package struct VMEntry: Hashable, Sendable {
     package var wait: WaitReason?
     /// What the VM needs of a host besides memory; nil only in its state item, as needs are stored apart.
     @Boxed package var needs: GuestNeeds?
-    /// Since when the ledger has all outages of the VM, in seconds since 1970; nil for `Ledger.outagesSince`.
+    /// Since when the history has all outages of the VM, in seconds since 1970; nil for
+    /// `PoolHistory.outagesSince`.
     package var recordedSince: Int64?
 
     package var desired = DesiredState()

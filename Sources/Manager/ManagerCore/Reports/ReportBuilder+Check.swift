@@ -39,11 +39,11 @@ extension ReportBuilder {
             func add(_ code: Condition.Code, _ details: [String: String]) {
                 report.findings.append(vm.condition(code, details))
             }
-            if record.settings.guestStateDirectory == nil, report.stateFolder == nil {
-                report.stateFolder = vm.needs?.suggestedStateFolder
+            if record.settings.guestStateDirectory == nil, report.stateDirectory == nil {
+                report.stateDirectory = vm.needs?.suggestedStateDirectory
             }
             addHosts(hosts, for: vm, transaction, to: &report)
-            if let doubt = vm.preconditions.holds.reason { add(.vmInDoubt, ["reason": doubt]) }
+            if let doubt = vm.preconditions.holds.reason { add(.vmBlocked, ["reason": doubt]) }
             if let text = transaction.comingBinding(of: vm) { add(.vmObstacle, ["reason": text]) }
             if let rival = users.rival(of: vm) { add(.vmObstacle, ["reason": rival.description]) }
             if let reason = transaction.migrationBlocker(of: vm) ?? transaction.migrationRefusal(of: vm) {
@@ -128,8 +128,8 @@ extension ReportBuilder {
 }
 
 extension GuestNeeds {
-    /// A folder beside the VM's first disk, if the VM keeps firmware state in libvirt's own folders.
-    fileprivate var suggestedStateFolder: String? {
+    /// A directory beside the VM's first disk, if the VM keeps firmware state in libvirt's own directories.
+    fileprivate var suggestedStateDirectory: String? {
         guard firmware?.contains(where: { $0.hasPrefix("/var/lib/libvirt/") }) == true,
             let disk = storages.first(where: {
                 disks?[$0] == .write && $0.hasPrefix("/") && !$0.hasPrefix("/dev/")
@@ -168,7 +168,7 @@ extension RecordTransaction {
             + fitness.privateSecrets(of: vm, on: hosts).map { "the value of the private secret \($0)" }
     }
 
-    /// Warns before a first start that keeps firmware state in libvirt's own folders.
+    /// Warns before a first start that keeps firmware state in libvirt's own directories.
     ///
     /// Afterwards the hosts' reports show who has the state.
     fileprivate func comingBinding(of vm: VMEntry) -> String? {

@@ -37,7 +37,7 @@ extension ReportBuilder {
         return found + autostarts(record)
     }
 
-    /// The conditions of the managers and their hosts, and of the room for failures.
+    /// The conditions of the managers and their hosts, and of the capacity for failures.
     ///
     /// `outlook` is nil before the planner's first answer.
     package func poolConditions(_ outlook: PoolOutlook?, now: MonotonicInstant) -> [Condition] {
@@ -90,7 +90,7 @@ extension ReportBuilder {
             let details = [
                 "most": PoolAnswer.Explanation.words(answer.maxFailures),
                 "wanted": "\(outlook.failuresToTolerate ?? 0)",
-                "reason": answer.breach.map { ": \($0.sentence)" } ?? "",
+                "reason": answer.breach.map { ": \($0.message)" } ?? "",
             ]
             return [Condition(.overCommitted, .pool, details)]
         }
@@ -123,7 +123,7 @@ extension ReportBuilder {
         }
         if !vm.desired.isOn, !vm.preconditions.holds.isEmpty {
             found.append(
-                vm.condition(.vmInDoubt, ["reason": vm.preconditions.holds.reason ?? ""])
+                vm.condition(.vmBlocked, ["reason": vm.preconditions.holds.reason ?? ""])
             )
         }
         for row in liveset.rows where vm.spec.priority != .unprotected {
@@ -155,7 +155,7 @@ extension ReportBuilder {
     private func outage(of vm: VMEntry, _ transaction: RecordTransaction) -> Condition? {
         if view.core?.orders.mutation.outageNotShown == true { return nil }
         var message: String { transaction.message(about: vm) }
-        if case .earlierGroup = vm.wait { return vm.condition(.vmInLine, ["state": message]) }
+        if case .earlierGroup = vm.wait { return vm.condition(.vmQueued, ["state": message]) }
         if vm.needsStart, vm.preconditions.holds.isEmpty, vm.release?.cause == .moved,
             let host = vm.release?.host,
             transaction.isShuttingDown(host) || vm.wait == .hostRebooting(host: name(host))
@@ -178,7 +178,7 @@ extension ReportBuilder {
         case .running(let guest) where guest.state == .running || guest.state == .leaving: return nil
         case .running(let guest)
         where guest.state == .stopping && guest.error == nil && vm.startOrders[0].restart != nil:
-            return vm.condition(.vmInLine, ["state": "shuts down for a restart"])
+            return vm.condition(.vmQueued, ["state": "shuts down for a restart"])
         case .unknown(let status): return vm.condition(.vmNotRunning, ["state": status.description])
         default: break
         }

@@ -16,7 +16,7 @@ extension ReportBuilder {
                 vm.memoryMiB = domain.memoryMiB
                 vm.home = name(row)
                 vm.host = domain.isRunning ? name(row) : nil
-                vm.isWantedOn = domain.isRunning
+                vm.isDesiredOn = domain.isRunning
                 vm.state = silent.contains(row) ? .unknown : domain.isRunning ? .running : .off
                 vm.describe(.outside(host: name(row), isRunning: domain.isRunning))
                 return vm

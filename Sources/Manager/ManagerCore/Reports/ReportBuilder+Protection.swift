@@ -101,7 +101,7 @@ struct ProtectionJudge {
 }
 
 extension HostObstacle {
-    /// `no-room` or `over-committed` reports this.
+    /// `no-capacity` or `over-committed` reports this.
     fileprivate var isLackOfMemory: Bool { if case .memory = self { true } else { false } }
 
     /// A condition of the host reports this, and reduces the pool's protection.

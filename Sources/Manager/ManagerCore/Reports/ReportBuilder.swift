@@ -5,6 +5,12 @@ package import ManagerAPI
 package import PoolModel
 
 /// Builds reports for operators from one `ManagerView`, on the control socket's thread.
+///
+/// A builder is made for one question, and changes nothing. Its extensions make the lists, the conditions,
+/// `why`, `pool check` and the forecasts.
+///
+/// It asks a `RecordTransaction`, as the master does, so what a report predicts is what the master would
+/// decide. It shows the guests of a host that has stopped reporting as unknown, and not as they last were.
 package struct ReportBuilder {
     let view: ManagerView
     var liveset: LivesetSnapshot
@@ -38,7 +44,7 @@ package struct ReportBuilder {
         report.order = entry.spec.order
         report.startDelaySeconds = entry.spec.startDelaySeconds
         report.failures = entry.health.failures
-        report.isWantedOn = entry.desired.isOn
+        report.isDesiredOn = entry.desired.isOn
         report.uuid = entry.uuid
         report.policy = entry.spec.policy
         report.blockedReason = entry.preconditions.holds.reason
@@ -148,7 +154,7 @@ package struct ReportBuilder {
             reports[row]?.hypervisor?.inspection.proofs.map { (name: name(row), times: $0.byKey) }
         }
         for index in vms.indices where !hosts.isEmpty {
-            let key = TrialTimes.key(of: vms[index].uuid)
+            let key = TestFailoverTimes.key(of: vms[index].uuid)
             let found = hosts.compactMap { host in host.times[key].map { (host.name, $0) } }
             guard !found.isEmpty else { continue }
             vms[index].provedOn = Dictionary(found.sorted { $0.1 > $1.1 }.prefix(8)) { first, _ in first }
@@ -198,16 +204,16 @@ package struct ReportBuilder {
         report.standbys = judge.rows(for: entry)
         report.disks = entry.needs.map { $0.disks?.keys.sorted() ?? $0.storages }
         report.networks = entry.needs?.networks
-        report.sentences = ["\(entry.name) \(report.vm.note)"] + sentences(entry, time) + warnings()
+        report.messages = ["\(entry.name) \(report.vm.note)"] + messages(entry, time) + warnings()
         report.proofs = entry.startOrders.first?.proofs ?? entry.release?.proofs ?? []
-        report.ledger = record.ledger.entries.filter { $0.vm == name }
+        report.history = record.history.entries.filter { $0.vm == name }
         return report
     }
 
-    private func sentences(_ entry: VMEntry, _ time: (Int64) -> String) -> [String] {
-        var sentences: [String] = []
+    private func messages(_ entry: VMEntry, _ time: (Int64) -> String) -> [String] {
+        var messages: [String] = []
         if let home = entry.ownership.home {
-            sentences.append("its home is \(name(home.host)): libvirt has its definition there")
+            messages.append("its home is \(name(home.host)): libvirt has its definition there")
         }
         if let startOrder = entry.startOrders.first {
             let cause =
@@ -218,26 +224,26 @@ package struct ReportBuilder {
                 case .hostLost, .crashed, .failedStart, .orderVoid:
                     entry.release?.end.description ?? startOrder.cause.rawValue
                 }
-            sentences.append(
+            messages.append(
                 "\(name(startOrder.host)) was chosen at \(time(startOrder.wallSeconds)): \(cause)"
             )
         } else if let release = entry.release {
-            sentences.append("before that: \(release.end)")
+            messages.append("before that: \(release.end)")
         }
         for rule in record?.settings.rules ?? [] where rule.vms.contains(entry.name) {
-            sentences.append(
+            messages.append(
                 "it is in the \(rule.isRequired ? "required" : "preferred") rule '\(rule.name)' (\(rule.kind.rawValue))"
             )
         }
         if entry.health.failures > 0 {
-            sentences.append("\(entry.health.failures) failed starts or early exits in a row")
+            messages.append("\(entry.health.failures) failed starts or early exits in a row")
         }
         switch entry.spec.priority {
         case .restart: break
-        case .bestEffort: sentences.append("it is restarted if protected VMs leave room (best-effort)")
-        case .unprotected: sentences.append("it is not protected: when its host is lost it stays off")
+        case .bestEffort: messages.append("it is restarted if protected VMs leave capacity (best-effort)")
+        case .unprotected: messages.append("it is not protected: when its host is lost it stays off")
         }
-        return sentences
+        return messages
     }
 
     func transaction(_ record: PoolRecord) -> RecordTransaction {
@@ -250,7 +256,7 @@ package struct ReportBuilder {
         )
     }
 
-    // MARK: Hosts, ledger, status
+    // MARK: Hosts, history, status
 
     package func host(_ row: Int) -> HostWhyReport {
         var report = HostWhyReport()
@@ -258,40 +264,40 @@ package struct ReportBuilder {
         if let transaction = record.map(transaction) {
             report.vms = transaction.record.vms(on: row).map { vm($0, transaction) }
         }
-        report.sentences = sentences(host: row)
-        report.failures = record?.ledger.failures.filter { $0.host == name(row) } ?? []
-        report.ledger =
-            record?.ledger.entries.filter { entry in
+        report.messages = messages(host: row)
+        report.failures = record?.history.failures.filter { $0.host == name(row) } ?? []
+        report.history =
+            record?.history.entries.filter { entry in
                 entry.host == row || entry.proofs.contains { $0.index == row }
             } ?? []
         return report
     }
 
-    private func sentences(host row: Int) -> [String] {
+    private func messages(host row: Int) -> [String] {
         guard let core = view.core, let report = core.payloads[row]?.report else {
             return ["its manager has never written into the pool record"]
         }
-        var sentences = [
+        var messages = [
             "its last report: \(report.totalMiB) MiB for VMs, \(report.running.count) running"
         ]
-        if let versions = view.hypervisorVersions[name(row)] { sentences.append("it has \(versions)") }
+        if let versions = view.hypervisorVersions[name(row)] { messages.append("it has \(versions)") }
         if let obstacle = record.flatMap({ transaction($0).targetObstacle(row) }) {
-            sentences.append("it takes no further VMs: it \(obstacle)")
+            messages.append("it takes no further VMs: it \(obstacle)")
         }
         for (vm, reason) in report.waiting.sorted(by: { $0.key < $1.key }) {
-            sentences.append("the start of \(vm) waits there: \(reason)")
+            messages.append("the start of \(vm) waits there: \(reason)")
         }
-        if let damage = core.damaged[row] { sentences.append("its record area is damaged: \(damage)") }
-        return sentences
+        if let damage = core.damaged[row] { messages.append("its record area is damaged: \(damage)") }
+        return messages
     }
 
-    package func ledger(_ command: LedgerCommand) -> LedgerReport {
-        var report = LedgerReport()
+    package func history(_ command: HistoryCommand) -> PoolHistoryReport {
+        var report = PoolHistoryReport()
         let (vm, since, from) = (command.vm, command.since ?? 0, command.sinceWallSeconds ?? .min)
-        report.outages = (record?.ledger.outages ?? []).filter {
+        report.outages = (record?.history.outages ?? []).filter {
             $0.vm == vm ?? $0.vm && $0.ended?.latest ?? .max >= from
         }
-        if let begun = record?.ledger.outagesSince, command.sinceWallSeconds != nil {
+        if let begun = record?.history.outagesSince, command.sinceWallSeconds != nil {
             report.recordedSince = record?.vms.reduce(into: [:]) { all, entry in
                 if entry.name == vm ?? entry.name {
                     all[entry.name] = max(begun, entry.recordedSince ?? begun)
@@ -299,10 +305,10 @@ package struct ReportBuilder {
             }
         }
         report.hosts = view.hosts
-        report.failures = record?.ledger.failures ?? []
-        report.count = record?.ledger.count ?? 0
+        report.failures = record?.history.failures ?? []
+        report.count = record?.history.count ?? 0
         report.entries =
-            record?.ledger.entries.filter { entry in
+            record?.history.entries.filter { entry in
                 entry.number > since && entry.wallSeconds >= from && (vm == nil || entry.vm == vm)
             } ?? []
         return report
@@ -312,7 +318,7 @@ package struct ReportBuilder {
         var report = ManagerStatusReport()
         report.host = view.host
         report.running = view.guests
-        report.hasStandIn = view.hasStandIn
+        report.hasTestVM = view.hasTestVM
         report.totalMiB = view.totalMiB
         report.freeMiB = view.totalMiB - view.guests.reduce(0) { $0 + $1.memoryMiB }
         func age(_ instant: MonotonicInstant?) -> Int64? {
@@ -368,7 +374,7 @@ package struct ReportBuilder {
         return warnings
     }
 
-    var room: RecordRoom? { record.flatMap { view.core?.budget.room(for: $0) } }
+    var room: RecordCapacity? { record.flatMap { view.core?.budget.room(for: $0) } }
 
     /// What a request that is still pending waits for.
     package func whatRequestsWaitFor() -> String {

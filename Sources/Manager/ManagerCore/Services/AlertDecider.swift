@@ -21,7 +21,7 @@ struct AlertDecider {
     private(set) var problems: [Problem]?
     /// Whether this host publishes alerts: it is the acting master, or the master without its storage.
     private(set) var speaks = false
-    private var ledgerCount: UInt64?
+    private var historyCount: UInt64?
 
     /// `inherited` is the mark that the previous manager of this host left.
     init(host: String, inherited: IncidentMark?) { log = IncidentLog(host: host, inherited: inherited) }
@@ -40,11 +40,11 @@ struct AlertDecider {
         let news = happened + changes(seen)
         findProblems(seen)
         guard seen.hasReceivers || log.mark != nil else {
-            ledgerCount = nil
+            historyCount = nil
             return news
         }
         let notes = news.filter { !$0.kind.isProblem }.map {
-            IncidentNote(wallSeconds: seen.wallSeconds, text: $0.sentence)
+            IncidentNote(wallSeconds: seen.wallSeconds, text: $0.message)
         }
         log.look(
             role(seen.view),
@@ -103,7 +103,7 @@ struct AlertDecider {
         let lasting = timer.standing.compactMap { PoolAlert($0) }
         let isOff = seen.view.liveset?.poolState == .disabled
         hasAlertedWhileOff = isOff && (hasAlertedWhileOff || lasting.contains { $0.kind != .cannotFailOver })
-        let standsIn = standIn(seen.view).map { $0 == seen.view.liveset?.own } == true
+        let standsIn = deputy(seen.view).map { $0 == seen.view.liveset?.own } == true
         speaks = standsIn || failover.speaks(seen.status)
         if let liveset = seen.view.liveset, let status = seen.status {
             speaks =
@@ -115,7 +115,7 @@ struct AlertDecider {
     }
 
     /// The host that sends in place of a master: the first host whose manager works; nil if none is needed.
-    private func standIn(_ view: ManagerView) -> Int? {
+    private func deputy(_ view: ManagerView) -> Int? {
         guard hasAlertedWhileOff, let core = view.core, let liveset = view.liveset else { return nil }
         let working = Set(core.payloads.keys).subtracting(core.silentHosts)
         return liveset.rows.first { $0 == liveset.own || working.contains($0) }
@@ -124,21 +124,21 @@ struct AlertDecider {
     private func role(_ view: ManagerView) -> IncidentLog.Role {
         if speaks, let problems { return .sender(problems) }
         guard let liveset = view.liveset,
-            let master = liveset.isMember ? liveset.master : standIn(view),
+            let master = liveset.isMember ? liveset.master : deputy(view),
             master != liveset.own, let facts = view.core?.payloads[master]?.report.facts
         else { return .undecided }
         return .follower(facts.incident)
     }
 
-    /// The new lines of the ledger that say what became of the VMs of a lost host.
+    /// The new lines of the history that say what became of the VMs of a lost host.
     private mutating func restarts(_ view: ManagerView) -> [IncidentNote] {
         guard let record = view.core?.newestRecord else { return [] }
-        defer { ledgerCount = record.ledger.count }
-        guard let known = ledgerCount, known < record.ledger.count else { return [] }
-        return record.ledger.entries.compactMap { line in
+        defer { historyCount = record.history.count }
+        guard let known = historyCount, known < record.history.count else { return [] }
+        return record.history.entries.compactMap { line in
             guard line.number > known, let vm = record.vm(line.vm) else { return nil }
             if line.kind == .running, vm.startOrders.first?.proofs.isEmpty == false {
-                let down = record.ledger.outages.last { $0.vm == line.vm }?.seconds(now: line.wallSeconds)
+                let down = record.history.outages.last { $0.vm == line.vm }?.seconds(now: line.wallSeconds)
                 let time = down.map { ", after about \(($0.lowerBound + $0.upperBound) / 2) s" } ?? ""
                 let host = line.host.map(view.knownLiveset.name) ?? "another host"
                 return IncidentNote(

@@ -49,7 +49,7 @@ extension ServiceLoop {
             level: alert.level.rawValue,
             name: alert.kind.rawValue,
             messageID: alert.kind.messageID,
-            sentence: alert.sentence,
+            message: alert.message,
             fields: fields
         )
     }

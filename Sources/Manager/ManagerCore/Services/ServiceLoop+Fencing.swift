@@ -13,20 +13,21 @@ extension ServiceLoop {
         let isAnyOut = reported.rowsWithClients.contains { members?[$0] == nil }
         let awaitsLocks = locks.hasRetries || isAnyOut && !seen.view.isIdle
         guard !settings.agents.isEmpty || isAnyOut || locks.hasRetries else { return awaitsLocks }
-        let lives: IncarnationsReport
-        do throws(DaemonFailure) { lives = try daemon.lives() } catch {
-            seen.livesError = error.description
+        let incarnations: IncarnationsReport
+        do throws(DaemonFailure) { incarnations = try daemon.incarnations() } catch {
+            seen.incarnationsError = error.description
             return agents.isBusy || awaitsLocks
         }
         seen.now = work.now()
-        seen.livesError = nil
-        step(.livesSeen(lives))
+        seen.incarnationsError = nil
+        step(.incarnationsSeen(incarnations))
         var alerts: [PoolAlert] = []
-        orders += locks.due(lives, reported.reports, now: seen.now, into: &alerts).map {
+        orders += locks.due(incarnations, reported.reports, now: seen.now, into: &alerts).map {
             .begin(.takeOver($0))
         }
         orders += alerts.map { .announce($0) }
-        return agents.isBusy || awaitsLocks || !settings.agents.isEmpty && lives.isUnsettled(at: seen.now)
+        return agents.isBusy || awaitsLocks
+            || !settings.agents.isEmpty && incarnations.isUnsettled(at: seen.now)
     }
 
     /// Derives what both deciders need from the hosts' reports.

@@ -8,7 +8,7 @@ package import PoolModel
 package protocol ServiceDaemonPort: AnyObject {
     func liveset() throws(DaemonFailure) -> LivesetSnapshot
     func status() throws(DaemonFailure) -> StatusReport
-    func lives() throws(DaemonFailure) -> IncarnationsReport
+    func incarnations() throws(DaemonFailure) -> IncarnationsReport
     func events(since: UInt64) throws(DaemonFailure) -> EventsReport
     /// Hands over the fence agents' proof that a removed host is off ([DEAD-4]).
     func confirm(_ proof: ConfirmRemovedOffCommand) throws(DaemonFailure)

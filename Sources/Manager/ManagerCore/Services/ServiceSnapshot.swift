@@ -14,7 +14,7 @@ struct ServiceSnapshot {
     /// Why `status` is nil.
     var statusError = "it was not asked yet"
     /// Why the daemon did not report the pool's hosts when it was last asked.
-    var livesError: String?
+    var incarnationsError: String?
     var hasReceivers = false
     var resolveAfter = TimeSpan.zero
     var now = MonotonicInstant.distantPast

@@ -132,6 +132,6 @@ extension ServiceSnapshot {
             return "no [[fencing.agent]] has host = \"\(host)\"; 'holdfast fence list' shows the agents"
         }
         guard host != view.host else { return "a host never runs its own fence agents" }
-        return livesError.map { "no agent runs unless the daemon reports the pool's hosts: \($0)" }
+        return incarnationsError.map { "no agent runs unless the daemon reports the pool's hosts: \($0)" }
     }
 }

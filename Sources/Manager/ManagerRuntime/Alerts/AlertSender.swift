@@ -228,7 +228,7 @@ package final class AlertSender: Sendable {
             subject: host,
             level: .warning,
             title: title,
-            sentence: "somebody ran 'holdfast alerts test' on \(host)"
+            message: "somebody ran 'holdfast alerts test' on \(host)"
         )
         problem.sinceWallSeconds = wallSeconds
         var incident = Incident(

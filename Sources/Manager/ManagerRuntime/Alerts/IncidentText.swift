@@ -48,7 +48,7 @@ struct IncidentText {
             let end = problem.untilWallSeconds.map { "over since \(IncidentText.time($0))" }
             let state =
                 end ?? "\(problem.level.rawValue), since \(IncidentText.time(problem.sinceWallSeconds))"
-            lines += ["", "* \(problem.title) (\(state))", "  \(problem.sentence)"]
+            lines += ["", "* \(problem.title) (\(state))", "  \(problem.message)"]
             if end == nil, !problem.remedy.isEmpty { lines.append("  What to do: \(problem.remedy)") }
             // Leave out a `file:` link, which a reader on a phone cannot open.
             if end == nil, !settings.runbookURL.hasPrefix("file:") {

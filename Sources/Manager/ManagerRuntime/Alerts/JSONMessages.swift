@@ -40,7 +40,7 @@ extension IncidentText {
                     subject: $0.subject,
                     level: $0.level.rawValue,
                     title: $0.title,
-                    message: $0.sentence,
+                    message: $0.message,
                     remedy: $0.remedy,
                     runbook: runbook($0),
                     since: IncidentText.time($0.sinceWallSeconds),

@@ -34,6 +34,6 @@ extension PoolFigures {
         unprotectedCount = list.unprotectedCount
         failuresTolerated = outlook?.answer.maxFailures
         failuresToTolerate = record.failuresToTolerateNow
-        totals = record.ledger.totals ?? LedgerTotals()
+        totals = record.history.totals ?? HistoryTotals()
     }
 }

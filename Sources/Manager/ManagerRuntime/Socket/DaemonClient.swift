@@ -43,7 +43,9 @@ package final class DaemonClient: DaemonPort, ServiceDaemonPort {
     }
 
     package func status() throws(DaemonFailure) -> StatusReport { try call(StatusCommand()) }
-    package func lives() throws(DaemonFailure) -> IncarnationsReport { try call(LivesCommand()) }
+    package func incarnations() throws(DaemonFailure) -> IncarnationsReport {
+        try call(IncarnationsCommand())
+    }
     package func events(since: UInt64) throws(DaemonFailure) -> EventsReport {
         try call(EventsCommand(since: since))
     }

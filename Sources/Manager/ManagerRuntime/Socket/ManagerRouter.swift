@@ -44,8 +44,8 @@ package enum ManagerRouter {
         router.on(HostWhyCommand.self) { command, _ throws(AdminFailure) in
             try reports(shared).host(try row(command.host, shared.view))
         }
-        router.on(LedgerCommand.self) { command, _ throws(AdminFailure) in
-            try reports(shared).ledger(command)
+        router.on(HistoryCommand.self) { command, _ throws(AdminFailure) in
+            try reports(shared).history(command)
         }
         router.on(SequenceCommand.self) { _, _ throws(AdminFailure) in
             // Wait for a reading: the local copy of a host that has just booted is from before its reboot.

@@ -59,8 +59,8 @@ struct RecordOpening: ~Copyable {
 
     private var obstacle: Outcome {
         switch staleWrites {
-        case .some(let lives):
-            .waiting(lives.obstacle.map { "the pool record is not written yet: \($0)" } ?? "not ready")
+        case .some(let incarnations):
+            .waiting(incarnations.obstacle.map { "the pool record is not written yet: \($0)" } ?? "not ready")
         case nil: .waiting("not ready")
         }
     }

@@ -14,7 +14,7 @@ final class RecordSession: RecordDevice {
     let header: StatefileHeader
     /// This host's lock, held as long as this session can write.
     var staleWrites: StaleWriteGuard?
-    /// The path on which a write of an earlier life may still land; nil if there is none.
+    /// The path on which a write of an earlier incarnation may still land; nil if there is none.
     var pathOfFormerWrites: String? { device.pathOfFormerWrites }
 
     private var device: TransportDevice

@@ -21,7 +21,7 @@ package struct CounterFile: Hashable, Sendable {
 
     /// The ids of the files in a directory.
     package static func ids(in directory: String) throws(SystemError) -> [String] {
-        try Folder.names(in: directory + "/.holdfast")
+        try Directory.names(in: directory + "/.holdfast")
     }
 
     /// The number that the file server has now; nil if there is no such file, and 0 if it has no number.
@@ -67,7 +67,7 @@ package struct CounterFile: Hashable, Sendable {
     private func open(isNew: Bool) throws(SystemError) -> Descriptor {
         guard isNew else { return try Descriptor.open(path, [.write, .noFollow, .regular, .nonblocking]) }
         if !SmallFile.exists(store) {
-            do throws(SystemError) { try Folder.makeNew(store, permissions: 0o755) } catch {
+            do throws(SystemError) { try Directory.makeNew(store, permissions: 0o755) } catch {
                 guard error.name == "EEXIST" else { throw error }
             }
         }

@@ -65,7 +65,7 @@ package struct DiskFile: Hashable, Sendable {
     package func isSame(as other: DiskFile) -> Bool {
         guard key != other.key else { return true }
         guard let inode = key.inode, inode != 0, inode == other.key.inode else { return false }
-        return Set([path, other.path].map { Folder.resolved($0).split(separator: "/").last }).count == 1
+        return Set([path, other.path].map { Directory.resolved($0).split(separator: "/").last }).count == 1
     }
 
     /// The images of a disk from the top down, and the files behind those that are loop devices.

@@ -17,7 +17,7 @@ package enum DiskImages {
         guard let name = backingName(in: path) else { return nil }
         if name.hasPrefix("/") { return name }
         // A name with a protocol is not a file of this host.
-        return name.contains(":") ? nil : folder(of: path) + "/" + name
+        return name.contains(":") ? nil : directory(of: path) + "/" + name
     }
 
     /// What the header of `path` names as its base, which may be a network disk.
@@ -115,7 +115,7 @@ package enum DiskImages {
         lastTable.withLock { $0 = (table, BootClock().now()) }
         // Fall back on the path, because a subvolume of btrfs has device numbers that no mount has.
         return table.mounts.last { $0.device == status.filesystem }
-            ?? table.mount(holding: Folder.resolved(path))
+            ?? table.mount(holding: Directory.resolved(path))
     }
 
     /// The directory, without links, of the image at `path` or behind the loop device there.
@@ -125,7 +125,7 @@ package enum DiskImages {
             return DeviceIdentity().file(behind: status.device).flatMap { directory(ofImage: $0) }
         }
         guard status.kind == .regular, !Descriptor.isUntrusted(path) else { return nil }
-        return (folder(of: Folder.resolved(path)), mount(of: path, status)?.isLocal == false)
+        return (directory(of: Directory.resolved(path)), mount(of: path, status)?.isLocal == false)
     }
 
     /// A name for the shared file systems that hold these paths, and so can hang a look at them.
@@ -134,7 +134,7 @@ package enum DiskImages {
     package static func lane(of paths: [String]) -> String {
         let table = recentMounts
         let mounts = paths.compactMap { table?.mount(holding: $0) }.filter { !$0.isLocal }
-        return Set(mounts.map(\.folder)).sorted().joined(separator: " ")
+        return Set(mounts.map(\.directory)).sorted().joined(separator: " ")
     }
 
     /// The overlays of `path` that may hold newer data, among the files that `candidates` finds beside it.
@@ -144,7 +144,7 @@ package enum DiskImages {
         -> [(path: String, status: FileStatus)]
     {
         guard let base = try? FileStatus.of(path) else { return [] }
-        let names = Set([path, base.kind == .regular ? Folder.resolved(path) : path]).sorted()
+        let names = Set([path, base.kind == .regular ? Directory.resolved(path) : path]).sorted()
         return names.flatMap(candidates).compactMap { other in
             guard let status = try? FileStatus.of(other),
                 status.kind == .block || status.modified >= base.modified,
@@ -155,17 +155,17 @@ package enum DiskImages {
         }
     }
 
-    /// The files in the folder of `path`, or the volumes of its group.
+    /// The files in the directory of `path`, or the volumes of its group.
     package static func neighbours(of path: String) -> [String] {
-        let folder = folder(of: path)
-        // Skip the folders that hold all devices of the host, because reading a device may hang.
-        guard folder != "/dev", !folder.hasPrefix("/dev/disk/") else { return [] }
-        let group = folder == "/dev/mapper" ? path.dropFirst(folder.count + 1).prefix { $0 != "-" } : ""
-        let names = (try? Folder.names(in: folder)) ?? []
-        return names.filter { $0.hasPrefix(group) }.sorted().map { folder + "/" + $0 }
+        let directory = directory(of: path)
+        // Skip the directories that hold all devices of the host, because reading a device may hang.
+        guard directory != "/dev", !directory.hasPrefix("/dev/disk/") else { return [] }
+        let group = directory == "/dev/mapper" ? path.dropFirst(directory.count + 1).prefix { $0 != "-" } : ""
+        let names = (try? Directory.names(in: directory)) ?? []
+        return names.filter { $0.hasPrefix(group) }.sorted().map { directory + "/" + $0 }
     }
 
-    package static func folder(of path: String) -> String {
+    package static func directory(of path: String) -> String {
         String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
     }
 

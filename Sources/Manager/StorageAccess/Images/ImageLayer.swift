@@ -118,7 +118,7 @@ extension ImageLayer {
     /// Throws unless whoever wrote this image's header can read `base` anyway; the copy holds its data.
     private func requireOwn(_ base: ImageLayer, _ status: FileStatus, _ own: FileStatus) throws {
         func directory(_ image: ImageLayer) -> ArraySlice<Substring> {
-            Folder.resolved(image.path).split(separator: "/").dropLast()
+            Directory.resolved(image.path).split(separator: "/").dropLast()
         }
         let isReadable = status.permissions & 0o004 != 0 || directory(base) == directory(self)
         guard status.filesystem != own.filesystem || status.kind != own.kind || !isReadable else { return }

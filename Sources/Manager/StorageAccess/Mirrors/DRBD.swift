@@ -4,8 +4,8 @@ package import ManagerAPI
 /// This host's DRBD as a whole.
 package enum DRBD {
     static let setup = "/sbin/drbdsetup"
-    /// Each mirror has a folder here, which integrations/drbd/drbd-handler reads too.
-    static let runFolder = "/run/holdfast/mirrors"
+    /// Each mirror has a directory here, which integrations/drbd/drbd-handler reads too.
+    static let runDirectory = "/run/holdfast/mirrors"
     private static let prefix = "/dev/drbd"
     private static let statusFile = "/proc/drbd"
 
@@ -82,7 +82,8 @@ package enum DRBD {
     package static var obstacle: String? {
         do throws(ToolFailure) {
             try require()
-            return try VolumeGroup.all().contains { $0.freeBytes > 0 } ? nil : "no volume group has free room"
+            return try VolumeGroup.all().contains { $0.freeBytes > 0 }
+                ? nil : "no volume group has free space"
         } catch { return error.description }
     }
 }

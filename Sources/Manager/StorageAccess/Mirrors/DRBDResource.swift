@@ -23,7 +23,7 @@ package struct DRBDResource: Sendable {
     private let mirror: DiskMirror
     private let minor: String
     private var name: String { "holdfast-\(minor)" }
-    private var folder: String { "\(DRBD.runFolder)/\(minor)" }
+    private var directory: String { "\(DRBD.runDirectory)/\(minor)" }
     /// The name of the data's volume until it has been zeroed.
     private var draft: String { name + "-new" }
     private var volume: String { "/dev/\(mirror.layout.volumeGroup)/\(name)" }
@@ -61,14 +61,14 @@ package struct DRBDResource: Sendable {
     // MARK: The fence handler
 
     package func permit(_ isPermitted: Bool) throws {
-        guard isPermitted else { return try SmallFile.remove(folder + "/permit") }
-        try makeFolder()
-        _ = try Descriptor.open(folder + "/permit", [.write, .create])
+        guard isPermitted else { return try SmallFile.remove(directory + "/permit") }
+        try makeDirectory()
+        _ = try Descriptor.open(directory + "/permit", [.write, .create])
     }
 
     /// Whether the handler has seen a split brain since the last connection.
     package static func isSplit(_ path: String, _ device: MirrorDevice) -> Bool {
-        let file = "\(DRBD.runFolder)/\(DRBD.minor(of: path) ?? 0)/split"
+        let file = "\(DRBD.runDirectory)/\(DRBD.minor(of: path) ?? 0)/split"
         if device.link == .connected { try? SmallFile.remove(file) }
         return device.link != .connected && SmallFile.exists(file)
     }
@@ -82,9 +82,9 @@ package struct DRBDResource: Sendable {
         try SmallFile.set("/sys/module/drbd/parameters/usermode_helper", to: handler)
     }
 
-    private func makeFolder() throws {
-        for path in ["/run/holdfast", DRBD.runFolder, folder] where !SmallFile.exists(path) {
-            try Folder.make(path)
+    private func makeDirectory() throws {
+        for path in ["/run/holdfast", DRBD.runDirectory, directory] where !SmallFile.exists(path) {
+            try Directory.make(path)
         }
     }
 
@@ -119,7 +119,7 @@ package struct DRBDResource: Sendable {
         // With the default stripe, DRBD would silently cut the activity log down to 6,433 extents.
         if isBlank { try metadata("create-md", "--al-stripes=1", "--al-stripe-size-kB=256") }
         guard group.volumes[name] == nil else { return try group.provide(name, bytes: 0) }
-        if group.volumes[draft] == nil { try SmallFile.remove(folder + "/zeroed") }
+        if group.volumes[draft] == nil { try SmallFile.remove(directory + "/zeroed") }
         try group.provide(draft, bytes: mirror.bytes)
         // Round down, because a disk with large sectors zeroes only whole ones.
         try zero(volume + "-new", from: mirror.initialBytes / 4096 * 4096)
@@ -143,11 +143,11 @@ package struct DRBDResource: Sendable {
     ///
     /// It works in slices, so that a failover does not wait for it.
     private func zero(_ path: String, from start: Int) throws {
-        let done = SmallFile.firstLine(of: folder + "/zeroed").flatMap { Int($0) } ?? 0
+        let done = SmallFile.firstLine(of: directory + "/zeroed").flatMap { Int($0) } ?? 0
         guard let next = try VolumeGroup.zero(path, from: max(start, done)) else {
-            return try SmallFile.remove(folder + "/zeroed")
+            return try SmallFile.remove(directory + "/zeroed")
         }
-        try WholeFile.write([Array("\(next)".utf8)], as: "zeroed", in: folder)
+        try WholeFile.write([Array("\(next)".utf8)], as: "zeroed", in: directory)
         throw Unfinished()
     }
 
@@ -160,7 +160,7 @@ package struct DRBDResource: Sendable {
     package func attach(mayCreate: Bool, discards: Bool = false) throws {
         // Take an abandoned device down first, because DRBD attaches no disk to it.
         if try discards || device()?.link == .off { try down() }
-        try makeFolder()
+        try makeDirectory()
         if discards || !SmallFile.exists(volume) || !SmallFile.exists(volume + "-meta") {
             let group = try group()
             let isBlank = discards || group.volumes[name] == nil || group.volumes[name + "-meta"] == nil
@@ -231,27 +231,27 @@ package struct DRBDResource: Sendable {
     // MARK: The link
 
     /// The link's two addresses, the key with which it was set up, and the key of its present secret.
-    private static func linkFacts(in folder: String) -> [String] {
-        SmallFile.firstLine(of: folder + "/link")?.split(separator: " ").map(String.init) ?? []
+    private static func linkFacts(in directory: String) -> [String] {
+        SmallFile.firstLine(of: directory + "/link")?.split(separator: " ").map(String.init) ?? []
     }
 
     /// DRBD names a link by its two addresses.
     private var link: [String] {
-        Self.linkFacts(in: folder).prefix(2).map { ($0.hasPrefix("[") ? "ipv6:" : "ipv4:") + $0 }
+        Self.linkFacts(in: directory).prefix(2).map { ($0.hasPrefix("[") ? "ipv6:" : "ipv4:") + $0 }
     }
 
     package static func formerKey(of path: String, present key: String) -> MirrorDevice.FormerKey? {
-        let keys = linkFacts(in: "\(DRBD.runFolder)/\(DRBD.minor(of: path) ?? 0)").dropFirst(2)
+        let keys = linkFacts(in: "\(DRBD.runDirectory)/\(DRBD.minor(of: path) ?? 0)").dropFirst(2)
         return keys.allSatisfy { $0 == key } ? nil : keys.last == key ? .connection : .secret
     }
 
     private func store(_ facts: [String]) throws {
-        try WholeFile.write([Array(facts.joined(separator: " ").utf8)], as: "link", in: folder)
+        try WholeFile.write([Array(facts.joined(separator: " ").utf8)], as: "link", in: directory)
     }
 
     private func setSecret(_ secret: String, isNew: Bool) throws {
-        let ends = Self.linkFacts(in: folder).prefix(2).compactMap { SocketAddress($0, defaultPort: 0) }
-        guard ends.count == 2 else { throw ToolFailure("\(folder)/link names no addresses") }
+        let ends = Self.linkFacts(in: directory).prefix(2).compactMap { SocketAddress($0, defaultPort: 0) }
+        guard ends.count == 2 else { throw ToolFailure("\(directory)/link names no addresses") }
         let result = BoundedCall.within(.seconds(30)) {
             Result { try DRBDCalls.link(name, own: ends[0], peer: ends[1], secret: secret, isNew: isNew) }
         }
@@ -262,7 +262,7 @@ package struct DRBDResource: Sendable {
     package func connect(key: String, _ ends: Ends) throws {
         let addresses = ends.addresses.map { ($0.family == 4 ? $0.host : "[\($0.host)]") + ":\(mirror.port)" }
         let wanted = addresses + [key, key]
-        guard try wanted != Self.linkFacts(in: folder) || device()?.link == .off else { return }
+        guard try wanted != Self.linkFacts(in: directory) || device()?.link == .off else { return }
         if let device = try device(), device.isPrimary, device.link == .off {
             try testLink(to: ends.addresses[1])
         }
@@ -273,7 +273,7 @@ package struct DRBDResource: Sendable {
 
     package func renewSecret(key: String, _ ends: Ends) throws {
         try setSecret(ends.secret, isNew: false)
-        try store(Self.linkFacts(in: folder).prefix(3) + [key])
+        try store(Self.linkFacts(in: directory).prefix(3) + [key])
     }
 
     /// Throws if the peer accepts a connection, but large packets do not reach it.
@@ -326,10 +326,10 @@ package struct DRBDResource: Sendable {
 
     /// The processes that have the device open, and the devices that lie on it.
     private func holders() -> [String] {
-        let processes = ((try? Folder.names(in: "/proc")) ?? []).compactMap { Int32($0) }.sorted().filter {
+        let processes = ((try? Directory.names(in: "/proc")) ?? []).compactMap { Int32($0) }.sorted().filter {
             OpenFile.all(of: $0).contains { $0.path == mirror.path }
         }
-        let devices = (try? Folder.names(in: "/sys/block/drbd\(minor)/holders")) ?? []
+        let devices = (try? Directory.names(in: "/sys/block/drbd\(minor)/holders")) ?? []
         return processes.prefix(3).map {
             "\(SmallFile.firstLine(of: "/proc/\($0)/comm") ?? "a program") (process \($0))"
         } + devices.sorted().prefix(3).map { "/dev/" + $0 }

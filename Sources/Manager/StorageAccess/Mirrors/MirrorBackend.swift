@@ -8,7 +8,7 @@ struct MirrorBackend: DiskBackend {
 
     /// Nil unless this host's manager has set up the device at `path`.
     init?(path: String) {
-        guard let minor = DRBD.minor(of: path), SmallFile.exists("\(DRBD.runFolder)/\(minor)") else {
+        guard let minor = DRBD.minor(of: path), SmallFile.exists("\(DRBD.runDirectory)/\(minor)") else {
             return nil
         }
         self.path = path

@@ -22,7 +22,7 @@ extension CoreModel {
         (state.round, state.roundHasLanded, state.write) = (0, 0, CoreState.none)
         (state.grant, state.allLost, state.limit) = (0, 0, 0)
         state.pendingGrant = 0
-        (state.good, state.isVouchOnDisk, state.inQuarantine) = (0, 0, 0)
+        (state.good, state.isVouchOnDisk, state.inLateWriteWait) = (0, 0, 0)
         (state.heard, state.hasGranted) = (UInt8(plan.grace), 0)
         if state.voucherRound > 0, state.voucherWrite.showsRemoval == 0 {
             (state.voucherRound, state.voucherRoundHasLanded, state.voucherWrite) = (0, 0, .nothing)
@@ -57,7 +57,7 @@ extension CoreModel {
         if state.voucherAdopted == 1 {
             // The voucher never grants again, unless an earlier check is still pending (H12).
             if state.pendingGrant == 0 { (state.heard, state.hasGranted) = (UInt8(plan.grace), 0) }
-            (state.good, state.isVouchOnDisk, state.inQuarantine) = (0, 0, 0)
+            (state.good, state.isVouchOnDisk, state.inLateWriteWait) = (0, 0, 0)
         }
         if state.departure > 0 {
             // The term of the evidence time E is final, so later writes of the voucher do not matter.

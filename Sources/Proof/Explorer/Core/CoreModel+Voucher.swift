@@ -6,7 +6,7 @@ extension CoreModel {
     mutating func moveVoucher(_ state: CoreState) {
         moveHearing(state)
         if !plan.isReduced { moveGrant(state) }
-        moveVoucherLife(state)
+        moveVoucherIncarnation(state)
     }
 
     /// A heartbeat of the victim arrives, however late; the victim sends at every tick.
@@ -64,7 +64,7 @@ extension CoreModel {
         let underWay: Bool? = state.voucherRound > 0 ? state.voucherWrite.vouches == 1 : nil
         return VoucherState(
             isStorageLive: isLive,
-            isQuarantineOver: state.inQuarantine == 0 || plan.slips.contains(.quarantineSkipped),
+            isLateWriteWaitOver: state.inLateWriteWait == 0 || plan.slips.contains(.lateWriteWaitSkipped),
             hasAdoptedRemoval: state.voucherAdopted == 1,
             hasGrantedSequence: state.hasGranted == 1,
             isVouchAcknowledged: state.isVouchOnDisk == 1 || ignoresDisk,
@@ -72,7 +72,7 @@ extension CoreModel {
         )
     }
 
-    private mutating func moveVoucherLife(_ state: CoreState) {
+    private mutating func moveVoucherIncarnation(_ state: CoreState) {
         if state.voucherAdopted == 0 {
             var after = state
             after.voucherAdopted = 1
@@ -85,16 +85,16 @@ extension CoreModel {
             (after.heard, after.hasGranted) = (UInt8(plan.grace), 0)
             (after.good, after.isVouchOnDisk) = (UInt8(plan.storageTimeout), 0)
             after.promise = plan.slips.contains(.startIsNoPromise) ? UInt8(plan.oldest) : 0
-            after.inQuarantine = 1
+            after.inLateWriteWait = 1
             after.pendingGrant = 0
             add(.voucherRestarts, after)
         }
-        if state.inQuarantine == 1 {
+        if state.inLateWriteWait == 1 {
             // A write that has not landed by now never lands.
             var after = state
-            after.inQuarantine = 0
+            after.inLateWriteWait = 0
             after.voucherLate = .nothing
-            add(.quarantineEnds, after)
+            add(.lateWriteWaitEnds, after)
         }
     }
 

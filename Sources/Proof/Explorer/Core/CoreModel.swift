@@ -111,7 +111,7 @@ struct CoreModel {
         grow(&state.good, to: plan.storageTimeout)
         grow(&state.lastRead, to: plan.storageTimeout + 1)
         expire(&state)
-        // Feeding never shortens the victim's life, so a reduced search feeds at every tick.
+        // Feeding never shortens the victim's incarnation, so a reduced search feeds at every tick.
         if plan.isReduced, state.lease > 0, state.isLatched == 0, state.check == 0 {
             state.dog = UInt8(plan.watchdog)
         }

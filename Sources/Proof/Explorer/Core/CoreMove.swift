@@ -25,7 +25,7 @@ enum CoreMove: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case voucherLateWriteLands
     case voucherAdopts
     case voucherRestarts
-    case quarantineEnds
+    case lateWriteWaitEnds
     // The certifier P
     case certifierGrants
     case issuesRead
@@ -61,7 +61,7 @@ enum CoreMove: UInt8, BitwiseCopyable, Sendable, CaseIterable {
         case .voucherLateWriteLands: "a write that Q had given up lands\(text(state.voucherDisk))"
         case .voucherAdopts: "Q adopts the view without B"
         case .voucherRestarts: "Q's daemon restarts"
-        case .quarantineEnds: "Q's quarantine is over"
+        case .lateWriteWaitEnds: "Q's late-write wait is over"
         case .certifierGrants: "P composes a grant for B"
         case .issuesRead: "P issues a read"
         case .samplesVictim: "P's read takes B's slot"

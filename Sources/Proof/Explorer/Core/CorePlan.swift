@@ -33,8 +33,8 @@ package struct CoreSlips: OptionSet, Hashable, Sendable {
     package static let startIsNoPromise = CoreSlips(rawValue: 1 << 7)
     /// The certifier's own promises do not count ([DEAD-1] (b)).
     package static let ownPromiseIgnored = CoreSlips(rawValue: 1 << 8)
-    /// A restarted voucher grants before its former life's writes have landed or failed ([VIEW-3]).
-    package static let quarantineSkipped = CoreSlips(rawValue: 1 << 9)
+    /// A restarted voucher grants before its former incarnation's writes have landed or failed ([VIEW-3]).
+    package static let lateWriteWaitSkipped = CoreSlips(rawValue: 1 << 9)
     /// A voucher grants without having its vouch on disk ([LEASE-M]).
     package static let vouchNotOnDisk = CoreSlips(rawValue: 1 << 10)
     /// The certifier waits one tick less than the majority lease Tm for a silent majority ([DEAD-1] (d)).

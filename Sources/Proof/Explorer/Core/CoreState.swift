@@ -58,8 +58,8 @@ struct CoreState: BitwiseCopyable {
     var voucherAdopted: UInt8 = 0
     /// Age of the voucher's newest promise, or of its start.
     var promise: UInt8 = 0
-    /// Writes of the voucher's former life may still land.
-    var inQuarantine: UInt8 = 0
+    /// Writes of the voucher's former incarnation may still land.
+    var inLateWriteWait: UInt8 = 0
     /// 0, or 1 + the age of the write that its round in flight issued.
     var voucherRound: UInt8 = 0
     /// The write of the voucher's round in flight is on the disk.
@@ -149,7 +149,7 @@ extension CoreState {
         visitor.field(&isVouchOnDisk, bits: 1)
         visitor.field(&voucherAdopted, bits: 1)
         visitor.field(&promise, bits: 4)
-        visitor.field(&inQuarantine, bits: 1)
+        visitor.field(&inLateWriteWait, bits: 1)
         visitor.field(&voucherRound, bits: 3)
         visitor.field(&voucherRoundHasLanded, bits: 1)
         visitor.field(&pendingGrant, bits: 3)

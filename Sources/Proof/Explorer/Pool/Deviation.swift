@@ -39,7 +39,7 @@ enum Deviation: Hashable, Sendable {
     // Hosts
     /// The power is gone.
     case powerLost(HostIndex)
-    /// The host boots, as a new life.
+    /// The host boots, as a new incarnation.
     case boots(HostIndex)
     /// The daemon crashes and restarts, in the same boot.
     case daemonCrashes(HostIndex)

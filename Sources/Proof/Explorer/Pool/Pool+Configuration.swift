@@ -49,7 +49,8 @@ extension Pool {
         step(row) { engine, now, orders in _ = engine.requested(request, now: now, into: &orders) }
     }
 
-    /// A vacant row has no life that may run, and a host is admitted only with the view's configuration.
+    /// A vacant row has no incarnation that may run, and a host is admitted only with the view's
+    /// configuration.
     func checkConfiguration(_ view: View) {
         for host in view.vacant where view.entries[host].standing != .absent {
             broken("CONF-1", "view \(view.epoch) has \(host) in a vacant row")

@@ -113,7 +113,8 @@ extension Pool {
         case .livingOnMajority: report("\(host) lives in a majority")
         case .phaseChanged, .proposing, .ballotLost, .peerUnheard, .peerHeard, .peerSlotStale,
             .peerSlotFresh, .storageLost, .storageBack, .holdChanged, .netOKChanged, .waitingToJoin,
-            .selfFence, .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay,
+            .selfFence, .readBackMismatch, .watchdogRefused, .otherIncarnation, .formerEndForgiven,
+            .quarantineGaveWay,
             .withdrawing:
             break
         }

@@ -86,9 +86,9 @@ extension Pool {
                 formatted.slots[unread], formatted.ballots[unread]
             )
         }
-        (result.unsettledSubBlocks, result.formerLivesSettled) = (0, true)
+        (result.unsettledSubBlocks, result.formerIncarnationsSettled) = (0, true)
         for write in state.lateWrites where write.host == host.row {
-            if write.run != host.run { result.formerLivesSettled = false }
+            if write.run != host.run { result.formerIncarnationsSettled = false }
             if let ballot = write.order.request.ballot { result.unsettledSubBlocks |= 1 << ballot.subBlock }
         }
         state.hosts[row].round = nil

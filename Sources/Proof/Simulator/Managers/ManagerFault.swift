@@ -141,7 +141,7 @@ extension World {
                 MoveDisksRequest(
                     name: vm.name,
                     id: UInt32(requests.requestCount),
-                    to: toMirror ? .mirror(layout) : .folder(path: "/srv")
+                    to: toMirror ? .mirror(layout) : .directory(path: "/srv")
                 )
             )
         }

@@ -6,7 +6,7 @@ import NodeRuntime
 import PoolModel
 
 extension SimulatedDaemonSocket: ServiceDaemonPort {
-    func lives() throws(DaemonFailure) -> IncarnationsReport {
+    func incarnations() throws(DaemonFailure) -> IncarnationsReport {
         IncarnationsReport(try answeringRun().engineLoop.status(), hosts: world.hostNames)
     }
 

@@ -53,10 +53,10 @@ final class SimulatedDaemonSocket: DaemonPort {
 
     func report(_ guests: GuestsCommand) throws(DaemonFailure) {
         let run = try answeringRun()
-        run.guestLedger.managerReported(running: guests.running)
+        run.guestTracker.managerReported(running: guests.running)
         run.hasHeardManager = true
         if host.gate != nil {
-            run.guestLedger.setPassage(guests.passage)
+            run.guestTracker.setPassage(guests.passage)
             world.showGate(of: host)
         }
         if !world.mirrors.isEmpty {
@@ -79,7 +79,7 @@ final class SimulatedDaemonSocket: DaemonPort {
         do {
             // The engine learns of the guest first, so that it cannot leave or disarm unaware of it.
             var guests = GuestsCommand(running: true)
-            guests.passage = host.run?.guestLedger.passage
+            guests.passage = host.run?.guestTracker.passage
             try report(guests)
             world.runNow(.engine, of: host)
             let run = try answeringRun()
@@ -88,7 +88,7 @@ final class SimulatedDaemonSocket: DaemonPort {
                 command,
                 status: run.engineLoop.status(),
                 isFencing: run.isFencing,
-                mayBypassGate: host.gate?.isInPlace == true && run.guestLedger.passage != .passes
+                mayBypassGate: host.gate?.isInPlace == true && run.guestTracker.passage != .passes
                     && !host.settings.mutation.bypassStartsAtOnce,
                 now: host.now
             )

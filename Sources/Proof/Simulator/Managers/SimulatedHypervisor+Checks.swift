@@ -24,10 +24,10 @@ extension SimulatedHypervisor {
     func askGuestAgent(_ uuid: String) -> MonotonicInstant? { nil }
 
     var isTrying: Bool { false }
-    var lastTrial: TrialOutcome { TrialOutcome(.notTried, "has no stand-ins") }
+    var lastTestFailover: TestFailoverOutcome { TestFailoverOutcome(.notTried, "has no stand-ins") }
 
-    func dueTrial(after delay: TimeSpan) -> String? { nil }
-    func refusal(ofTrial uuid: String) -> TrialOutcome? { lastTrial }
-    func beginTrial(of uuid: String, isAwaited: Bool) { preconditionFailure("every trial is refused") }
-    func abortTrial() {}
+    func dueTestFailover(after delay: TimeSpan) -> String? { nil }
+    func refusal(ofTestFailover uuid: String) -> TestFailoverOutcome? { lastTestFailover }
+    func beginTestFailover(of uuid: String, isAwaited: Bool) { preconditionFailure("every trial is refused") }
+    func abortTestFailover() {}
 }

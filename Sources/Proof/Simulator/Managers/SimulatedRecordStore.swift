@@ -87,7 +87,7 @@ final class SimulatedRecordStore: RecordPort {
         guard let job else { return false }
         let manners = world.settings.storage
         var waits = host.managersPath == .stalled && (!manners.givesUp || world.time < deadline)
-        // The quarantine of [VIEW-3].
+        // The late-write wait of [VIEW-3].
         if case .open = job {
             world.blocklistFormerManagers(of: host)
             waits =

@@ -71,7 +71,7 @@ final class SimulatedServices: WorkPort, AlertPort, ServiceSharedPort {
 
     func log(_ event: EventReport) {
         world.fencing.alerts.append((event.name, event.fields["SUBJECT"] ?? ""))
-        world.logManager(of: host, event.sentence)
+        world.logManager(of: host, event.message)
     }
 
     // A simulated host has no history, no hooks and no receivers.

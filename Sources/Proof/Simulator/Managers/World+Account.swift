@@ -9,8 +9,8 @@ struct TrueAccount {
         let vm: String
         let cause: VMOutage.Cause
         let host: SimulatedHost
-        /// The host's life, manager and daemon when the outage began.
-        let life: UInt32
+        /// The host's incarnation, manager and daemon when the outage began.
+        let incarnation: UInt32
         let runs: [UInt32]
         let hadStatefile: Bool
         let began: Double
@@ -76,7 +76,7 @@ extension World {
                     vm: name,
                     cause: cause,
                     host: former,
-                    life: former.number.rawValue,
+                    incarnation: former.number.rawValue,
                     runs: [former.managerRun, former.runNumber],
                     hadStatefile: former.path == .healthy,
                     began: seconds
@@ -87,7 +87,7 @@ extension World {
 
     /// An outage ends when the operator no longer wants its VM.
     func forgetUnwantedOutages(_ record: PoolRecord) {
-        let stops = record.ledger.entries.suffix(8).filter {
+        let stops = record.history.entries.suffix(8).filter {
             $0.kind == .stopped && seconds - Double($0.wallSeconds) < 2
         }.map(\.vm)
         account.outages.removeAll {
@@ -103,7 +103,7 @@ extension World {
         for _ in 0..<30 where !due.allSatisfy(isRecorded) { run(for: .seconds(1)) }
         account.judged.outages += due.count
         guard let missed = due.first(where: { !isRecorded($0) }) else { return }
-        let recorded = (newestRecord?.ledger.outages ?? []).filter { $0.vm == missed.vm }.map {
+        let recorded = (newestRecord?.history.outages ?? []).filter { $0.vm == missed.vm }.map {
             "\($0.cause) \($0.began.earliest)-\($0.began.latest) to \($0.ended?.latest ?? -1)"
         }
         broken(
@@ -135,11 +135,11 @@ extension World {
 
     private func isRecorded(_ outage: TrueAccount.Outage) -> Bool {
         // A host that dies takes what it has not reported with it.
-        let hasDied = outage.host.number.rawValue != outage.life
+        let hasDied = outage.host.number.rawValue != outage.incarnation
         let isCrashUnknown = outage.cause == .crashed && !outage.hadStatefile && hasDied
         var reached = outage.began
         var causes: [VMOutage.Cause] = []
-        for own in (newestRecord?.ledger.outages ?? []).filter({ $0.vm == outage.vm }).sorted(by: {
+        for own in (newestRecord?.history.outages ?? []).filter({ $0.vm == outage.vm }).sorted(by: {
             $0.began.earliest < $1.began.earliest
         }) {
             let beginsAtDeath = isCrashUnknown && causes.isEmpty && own.cause == .hostFailed

@@ -27,7 +27,7 @@ struct VMTruth {
     weak var witness: SimulatedHypervisor?
     /// The operator is going to give the VM a new disk, once it is off.
     var wantsNewDisk = false
-    /// The lives of the hosts on which the operator has replaced the disk, until the VM runs again.
+    /// The incarnations of the hosts on which the operator has replaced the disk, until the VM runs again.
     var awaited: [(host: SimulatedHost, number: IncarnationNumber)] = []
     var isDepartureReported = false
     /// The disks that a report has shown while the guest had them open.

@@ -142,7 +142,8 @@ extension World {
         if areCut { silenceNetwork(of: row) } else { healNetwork(of: row) }
     }
 
-    /// Switches off a host and its clones; an agent that spared the machine with the host's life would lie.
+    /// Switches off a host and its clones; an agent that spared the machine with the host's incarnation would
+    /// lie.
     private func switchOff(_ row: Int) {
         removeClones(of: HostSet(HostIndex(row)))
         guard hosts[row].hasPower else { return }

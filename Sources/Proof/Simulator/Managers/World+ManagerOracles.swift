@@ -4,7 +4,7 @@ import ManagerAPI
 import ManagerCore
 import PoolModel
 
-/// The checks on managers: one copy of each VM, a ledger line for each start, and recovery after repairs.
+/// The checks on managers: one copy of each VM, a history line for each start, and recovery after repairs.
 extension World {
     func record(in row: Int) -> PoolRecord? {
         if case .payload(_, let payload) = disk.areas[row] { payload.master } else { nil }
@@ -47,11 +47,11 @@ extension World {
         }
         if let orderID = domain.guest.orderID.flatMap(StartOrderID.init) {
             if !explainedOrders.contains(
-                LedgerKey(orderID: orderID, vm: domain.guest.name, host: host.index.row)
+                HistoryKey(orderID: orderID, vm: domain.guest.name, host: host.index.row)
             ) {
                 broken(
                     "LEDGER",
-                    "\(what) by order \(orderID), which no ledger on the statefile has explained"
+                    "\(what) by order \(orderID), which no history on the statefile has explained"
                 )
             }
             if finishedOrders.contains(orderID) {
@@ -90,7 +90,7 @@ extension World {
         )
     }
 
-    struct LedgerKey: Hashable {
+    struct HistoryKey: Hashable {
         let orderID: StartOrderID
         let vm: String
         let host: Int
@@ -108,18 +108,18 @@ extension World {
         }
         guard let record = payload.master, record.master == host.index.row else { return }
         forgetUnwantedOutages(record)
-        if record.ledger.count > UInt64(4 * vmNames.count) * UInt64(10 + now.inSeconds) {
-            broken("LIVE-1", "the master decides without end: \(record.ledger.count) ledger lines")
+        if record.history.count > UInt64(4 * vmNames.count) * UInt64(10 + now.inSeconds) {
+            broken("LIVE-1", "the master decides without end: \(record.history.count) history lines")
         }
         for vm in record.vms {
             for order in vm.startOrders {
                 if order.isRunning, order.orderID.epoch < record.version.epoch {
                     passed.insert(.act3Reported)
                 }
-                let key = LedgerKey(orderID: order.orderID, vm: vm.name, host: order.host)
+                let key = HistoryKey(orderID: order.orderID, vm: vm.name, host: order.host)
                 guard !explainedOrders.contains(key) else { continue }
                 let needsProof = order.cause == .hostLost
-                let isExplained = record.ledger.entries.reversed().contains {
+                let isExplained = record.history.entries.reversed().contains {
                     $0.orderID == order.orderID && (!needsProof || !$0.proofs.isEmpty)
                 }
                 if isExplained { explainedOrders.insert(key) }

@@ -173,7 +173,7 @@ extension World {
     ///
     /// Without managers, a host stands for one with VMs of the pool, unless it was emptied.
     func guestsSeen(on host: SimulatedHost) -> (running: Bool, isEmpty: Bool) {
-        let running = host.guests != 0 || host.run?.guestLedger.mayRun == true
+        let running = host.guests != 0 || host.run?.guestTracker.mayRun == true
         return (
             running,
             !running

@@ -14,7 +14,7 @@ extension World {
 
     func mounts(of host: SimulatedHost) -> [NFSMount]? {
         guard settings.hosts.hasNFSLocks else { return nil }
-        var mount = NFSMount(folder: "/disks", server: "nas", version: "4.1")
+        var mount = NFSMount(directory: "/disks", server: "nas", version: "4.1")
         mount.client = hostNames[host.index.row]
         return [mount]
     }

@@ -11,7 +11,7 @@ struct SeenPromise {
     let members: [Int: UInt32]
     /// When the promise was made, in nanoseconds of the world.
     let madeAt: Int64
-    var ledgerCount: UInt64
+    var historyCount: UInt64
     /// The hosts that have failed, or took no VMs at some time.
     var lost: Set<Int> = []
 }
@@ -112,12 +112,12 @@ extension World {
         if var promise = requests.promise.take() {
             // The promise is about host failures alone. A VM that it left out, and that restarts, has got a
             // standby since, so the pool has made another promise.
-            let news = record.ledger.entries.filter { $0.number > promise.ledgerCount }
+            let news = record.history.entries.filter { $0.number > promise.historyCount }
             let isUndisturbed =
-                record.ledger.count >= promise.ledgerCount
+                record.history.count >= promise.historyCount
                 && news.allSatisfy { [.hostLost, .ordered, .running].contains($0.kind) }
                 && !news.contains { $0.kind == .ordered && promise.bound.contains($0.vm) }
-            promise.ledgerCount = record.ledger.count
+            promise.historyCount = record.history.count
             for (row, number) in promise.members {
                 let objection = unfit.first { $0.name == liveset.name(row) }?.obstacle
                 let isSilent = view.core?.silentHosts.contains(row) == true
@@ -156,7 +156,7 @@ extension World {
             bound: answer.notAgile,
             members: liveset.members,
             madeAt: time,
-            ledgerCount: record.ledger.count
+            historyCount: record.history.count
         )
     }
 }

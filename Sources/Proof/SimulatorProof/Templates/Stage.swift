@@ -80,9 +80,9 @@ package final class Stage {
 
     /// Returns whether `condition` and all promises hold; records `sentence` if the condition is false.
     @discardableResult
-    package func expect(_ condition: Bool, _ sentence: String, in world: World) -> Bool {
+    package func expect(_ condition: Bool, _ message: String, in world: World) -> Bool {
         guard keeps(world) else { return false }
-        if !condition { fail("[OUTCOME] not true: \(sentence), at \(world.now), seed \(seed)", world) }
+        if !condition { fail("[OUTCOME] not true: \(message), at \(world.now), seed \(seed)", world) }
         return condition
     }
 
@@ -97,9 +97,9 @@ package final class Stage {
         fail("[LIVE-1] the repaired pool is not whole after \(world.convergenceBound), seed \(seed)", world)
     }
 
-    private func fail(_ sentence: String, _ world: World) {
+    private func fail(_ message: String, _ world: World) {
         guard failure == nil else { return }
-        failure = sentence
+        failure = message
         if keepsReport { report = world.reportTail(400) }
     }
 

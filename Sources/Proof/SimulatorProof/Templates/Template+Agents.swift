@@ -38,7 +38,7 @@ extension Template {
             world.powerOff(1)
             stage.mend(world)
         },
-        Template("late-power-proof", "a true proof arrives when the host's next life runs") { stage in
+        Template("late-power-proof", "a true proof arrives when the host's next incarnation runs") { stage in
             guard let world = pool(stage), let master = world.actingMaster else { return }
             let victim = (master + 1) % 3
             world.holdProofs()

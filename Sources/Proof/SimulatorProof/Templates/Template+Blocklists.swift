@@ -2,7 +2,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// The quarantine of [VIEW-3] on a statefile in RADOS.
+/// The late-write wait of [VIEW-3] on a statefile in RADOS.
 extension Template {
     static let blocklists: [Template] = [
         Template("blocklisted-predecessor", "a ballot write of a former Ceph client would land very late") {
@@ -12,13 +12,13 @@ extension Template {
         {
             stage in
             let isNoticed = (0..<40).contains { (variant: UInt64) in
-                let trial = Stage(
+                let testFailover = Stage(
                     seed: stage.seed &* 40 &+ variant,
                     mutation: Mutation(),
                     keepsReport: false
                 )
-                restartAfterHungBallot(trial, awaitsMap: false)
-                return trial.failure.map { $0.contains("[I6]") || $0.contains("[VIEW-3]") } ?? false
+                restartAfterHungBallot(testFailover, awaitsMap: false)
+                return testFailover.failure.map { $0.contains("[I6]") || $0.contains("[VIEW-3]") } ?? false
             }
             stage.expect(isNoticed, "a late write does harm without the map", in: stage.world(hosts: 3))
         },

@@ -182,8 +182,8 @@ extension Template {
             world.powerOff(1)
             world.powerOn(2)
             if reboots {
-                // The members rejoin, cut off from each other. A new boot certifies the old life dead, but
-                // that does not allow host 2 to form.
+                // The members rejoin, cut off from each other. A new boot certifies the old incarnation dead,
+                // but that does not allow host 2 to form.
                 for host in 0..<2 { world.cutLinks(between: host, and: 2) }
                 world.cutLinks(between: 0, and: 1)
                 world.cutStorage(of: 1)
@@ -205,19 +205,22 @@ extension Template {
             stage.expect(world.members(of: 2).contains(HostIndex(2)), "then it forms", in: world)
             stage.mend(world)
         },
-        Template("held-out", "a host that fenced itself too often stays out until it is let in ([FAULT-8])") {
+        Template(
+            "quarantined",
+            "a host that fenced itself too often stays out until it is let in ([FAULT-8])"
+        ) {
             stage in
             guard let world = stage.pool(hosts: 3, .fast, { $0.hosts.selfFenceLimit = 1 }) else { return }
             world.request(.fence(HostIndex(1)), of: 1)
             world.run(for: .seconds(30))
-            stage.expect(world.obstacle(of: 1) == .heldOut, "it stays out", in: world)
-            world.request(.clearHoldOut, of: 1)
+            stage.expect(world.obstacle(of: 1) == .quarantined, "it stays out", in: world)
+            world.request(.clearQuarantine, of: 1)
             world.run(for: .seconds(20))
             stage.expect(world.members(of: 0).contains(HostIndex(1)), "it comes in", in: world)
         },
         Template(
             "no-statefile",
-            "a host starts without the statefile, or with writes of a former life in flight"
+            "a host starts without the statefile, or with writes of a former incarnation in flight"
         ) {
             stage in
             let pool = stage.pool(hosts: 3) {

@@ -167,8 +167,9 @@ extension Template {
         world.cutStorage(of: 4)
         world.cutLinks(between: 4, and: 2)
         world.run(for: world.settings.timing.certainlyDead * 2)
-        let lives = world.fenceCount(of: 4) == 0
-        return stage.expect(lives, "the host without storage lives on vouches", in: world) ? world : nil
+        let incarnations = world.fenceCount(of: 4) == 0
+        return stage.expect(incarnations, "the host without storage lives on vouches", in: world)
+            ? world : nil
     }
 
     /// Removes `victim` by operator request and then makes it unreachable.

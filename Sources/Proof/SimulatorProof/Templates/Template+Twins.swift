@@ -2,7 +2,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Situations in which the state of a former life is missing or changed ([INC-2], [INC-3], [FAULT-8]).
+/// Situations in which the state of a former incarnation is missing or changed ([INC-2], [INC-3], [FAULT-8]).
 extension Template {
     static let twins: [Template] = [
         Template("own-file-gone", "a member's own file is gone when its daemon restarts") { stage in
@@ -86,10 +86,10 @@ extension Template {
                 world.run(for: .seconds(60))
             }
             stage.expect(world.runUntilWhole(atMost: .seconds(60)), "the pool comes back", in: world)
-            let isAnyHeldOut = world.saw {
-                if case .phaseChanged(_, to: .heldOut) = $0 { true } else { false }
+            let isAnyQuarantined = world.saw {
+                if case .phaseChanged(_, to: .quarantined) = $0 { true } else { false }
             }
-            stage.expect(!isAnyHeldOut, "nobody is held out for it", in: world)
+            stage.expect(!isAnyQuarantined, "nobody is quarantined for it", in: world)
         },
         Template("same-name-at-first", "two hosts of one name start for the first time together") { stage in
             let world = stage.world(hosts: 2) { $0.hosts.bootTime = .seconds(2)...TimeSpan.seconds(2) }
@@ -103,7 +103,7 @@ extension Template {
             guard let world = pool else { return }
             world.request(.fence(HostIndex(2)), of: 2)
             world.run(for: .seconds(20))
-            stage.expect(world.phase(of: 2) == .heldOut, "it stays out", in: world)
+            stage.expect(world.phase(of: 2) == .quarantined, "it stays out", in: world)
             world.powerOff(0)
             world.powerOff(1)
             world.run(for: world.settings.timing.certainlyDead * 2)
@@ -148,7 +148,7 @@ extension Template {
             let pool = stage.pool(hosts: 3) { ($0.majorityLease, $0.storage.portals) = (.zero, 2) }
             guard let world = pool else { return }
             world.setGuests(0, running: true)
-            // A daemon that starts with a dead portal stays in quarantine, and decides no view.
+            // A daemon that starts with a dead portal stays in its late-write wait, and decides no view.
             for host in 1...2 {
                 world.setPortal(0, of: host, isCut: true)
                 world.run(for: .seconds(10))

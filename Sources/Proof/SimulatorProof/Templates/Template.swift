@@ -45,7 +45,8 @@ package struct Template: Sendable {
 
     /// Every template.
     package static let all: [Template] =
-        certificates + promises + leases + ballots + views + lives + faults + operators + disabled + versions
+        certificates + promises + leases + ballots + views + incarnations + faults + operators + disabled
+        + versions
         + guests + managers + times + copies + twins + agents + notices + majorities
         + recoveries + blocklists + ends + uptime + gates + mirrors + standbys
 

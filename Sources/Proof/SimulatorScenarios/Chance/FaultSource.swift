@@ -266,7 +266,7 @@ struct FaultSource {
             if chance.oneIn(2) { act(.interrupt(host, duelStop())) }
         }
         if chance.oneIn(3) {
-            // A proposer whose reads fail after its flag, and a former life of it that went further.
+            // A proposer whose reads fail after its flag, and a former incarnation of it that went further.
             let host = anyHost()
             act(.interrupt(host, Interruption(before: .ballotWrite, .crashDaemon, passing: 1)))
             let passing = 1 + chance.below(3)

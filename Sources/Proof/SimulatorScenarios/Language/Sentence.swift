@@ -102,8 +102,8 @@ struct Sentences<Meaning>: Sendable {
     /// Parses `words`, or throws the error of the sentence that matched furthest.
     func read(_ words: ArraySlice<Substring>) throws(Misread) -> Meaning {
         var furthest = Misread(place: words.startIndex, allowed: [])
-        for sentence in table {
-            switch sentence.match(words) {
+        for message in table {
+            switch message.match(words) {
             case .read(let meaning): return meaning
             case .failed(let place, let allowed):
                 if place > furthest.place { furthest = Misread(place: place, allowed: []) }
@@ -116,8 +116,8 @@ struct Sentences<Meaning>: Sendable {
 
     /// The sentence that says `meaning`; a meaning without one is a bug of the table.
     func text(of meaning: Meaning) -> String {
-        for sentence in table {
-            if let text = sentence.text(of: meaning) { return text }
+        for message in table {
+            if let text = message.text(of: meaning) { return text }
         }
         preconditionFailure("every meaning has a sentence")
     }

@@ -49,7 +49,7 @@ enum Words {
 
     static let request = Vocabulary<OperatorRequest>([
         ("leave", .leave), ("stay", .stay), ("disable", .disable), ("enable", .enable),
-        ("disable in an emergency", .emergencyDisable), ("clear its hold-out", .clearHoldOut),
+        ("disable in an emergency", .emergencyDisable), ("clear its hold-out", .clearQuarantine),
         ("form by force", .forceForm), ("give up", .giveUp), ("claim the lock", .claimMaster),
         ("release the lock", .releaseMaster), ("fence for its toolstack", .fenceForToolstack),
         ("shut down by force", .shutDown),
@@ -78,15 +78,16 @@ enum Words {
 
     static let phase = Vocabulary<HostPhase>([
         ("empty", .empty), ("joining", .joining), ("member", .member), ("leaving", .leaving), ("left", .left),
-        ("fenced", .fenced), ("unguarded", .unguarded), ("held-out", .heldOut), ("disabled", .disabled),
+        ("fenced", .fenced), ("unguarded", .unguarded), ("held-out", .quarantined),
+        ("disabled", .disabled),
     ])
 
     static let obstacle = Vocabulary<JoinObstacle>([
-        ("the statefile", .noStatefile), ("its quarantine", .quarantine), ("being heard", .notHeard),
-        ("all hosts", .waitingForHosts), ("certificates", .notCertified), ("its hold-out", .heldOut),
+        ("the statefile", .noStatefile), ("its quarantine", .lateWriteWait), ("being heard", .notHeard),
+        ("all hosts", .waitingForHosts), ("certificates", .notCertified), ("its hold-out", .quarantined),
         ("the pool to be enabled", .poolDisabled), ("its watchdog", .watchdog),
         ("its vms to be stopped", .guestsFromBefore), ("a newer version", .olderVersion),
-        ("another host of its name", .otherLife), ("an earlier life", .earlierLife),
+        ("another host of its name", .otherIncarnation), ("an earlier life", .earlierIncarnation),
     ])
 
     /// The phrases of the vocabulary that a blank of this name holds.

@@ -65,7 +65,7 @@ extension Act {
         case .mendEverything: world.healEverything()
         case .startLeft:
             world.restartLeft()
-            world.confirmEarlierLives()
+            world.confirmEarlierIncarnations()
         case .rebootUnguarded:
             world.each(world.all) { if world.phase(of: $0) == .unguarded { world.reboot($0) } }
         case .enableDisabled: world.enableDisabled()
@@ -109,14 +109,16 @@ extension World {
         if now + .seconds(20) < end { at(now + .seconds(20)) { $0.lookAfter(until: end) } }
     }
 
-    /// Acts as an operator who checks whether the earlier life that a host waits for is still running.
-    fileprivate func confirmEarlierLives() {
+    /// Acts as an operator who checks whether the earlier incarnation that a host waits for is still running.
+    fileprivate func confirmEarlierIncarnations() {
         each(all) { host in
             let status = status(of: host)
             let isOwnPlaceOpen =
                 status?.joinObstacle == .notCertified
                 && status?.joinObstacleHosts.contains(HostIndex(host)) ?? false
-            guard status?.joinObstacle == .earlierLife || isOwnPlaceOpen, !hasClone(host) else { return }
+            guard status?.joinObstacle == .earlierIncarnation || isOwnPlaceOpen, !hasClone(host) else {
+                return
+            }
             request(.confirmDead(HostIndex(host)), of: host)
         }
     }

@@ -19,7 +19,7 @@ struct EventJudge {
                 "\(HostNames.name($0.by)) certified \(HostNames.name($0.certificate.host)) at \($0.time)"
             }
         case .livesOn(let hosts, let lifeline):
-            hosts.intersection(all).first { !lives($0, on: lifeline, period) }.map {
+            hosts.intersection(all).first { !incarnations($0, on: lifeline, period) }.map {
                 "\(HostNames.name($0)) never said so"
             }
         case .hold: holds(period).isEmpty ? "no hold began" : nil
@@ -85,7 +85,7 @@ struct EventJudge {
 
     // MARK: Lifelines, holds, masters
 
-    private func lives(_ host: HostIndex, on lifeline: Lifeline, _ period: Period) -> Bool {
+    private func incarnations(_ host: HostIndex, on lifeline: Lifeline, _ period: Period) -> Bool {
         chronicle.decisions.contains { entry in
             guard entry.host == host, period.contains(entry.time) else { return false }
             return switch (entry.what, lifeline) {

@@ -81,7 +81,7 @@ package enum Act: Equatable, Sendable {
         case .mendEverything, .startLeft, .rebootUnguarded, .enableDisabled, .keys, .configure: true
         case .watchdogTakes(_, let timeout): timeout == nil
         case .watchdogResets(_, let lateness): lateness != .full
-        case .ask(_, let request): request == .stay || request == .clearHoldOut || request == .enable
+        case .ask(_, let request): request == .stay || request == .clearQuarantine || request == .enable
         case .copyStatefile, .uniteStatefile, .changePool, .lookAfter: true
         case .statefile(let fault): fault == .find || fault == .recover
         case .corrupt, .forge, .replay, .change, .freeze, .sleep, .clockRuns, .spoilSlots, .interrupt,

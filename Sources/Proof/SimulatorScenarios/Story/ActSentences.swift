@@ -82,11 +82,11 @@ enum ActSentences {
     }
 
     /// `set` before a setting that can change while the world runs.
-    private static let changes: [Sentence<Act>] = Setting.changeable.map { sentence in
+    private static let changes: [Sentence<Act>] = Setting.changeable.map { message in
         Sentence(
-            "set " + sentence.template,
-            read: { .change(sentence.read($0)) },
-            write: { if case .change(let setting) = $0 { sentence.write(setting) } else { nil } }
+            "set " + message.template,
+            read: { .change(message.read($0)) },
+            write: { if case .change(let setting) = $0 { message.write(setting) } else { nil } }
         )
     }
 
@@ -105,13 +105,13 @@ enum ActSentences {
                 }
             )
         ]
-        + Setting.ofConfigurations.map { sentence in
+        + Setting.ofConfigurations.map { message in
             Sentence(
-                "configure {hosts} with " + sentence.template,
-                read: { .configure($0.hosts(0), sentence.read(Fields(Array($0.values.dropFirst())))) },
+                "configure {hosts} with " + message.template,
+                read: { .configure($0.hosts(0), message.read(Fields(Array($0.values.dropFirst())))) },
                 write: {
                     guard case .configure(let hosts, let setting) = $0 else { return nil }
-                    return sentence.write(setting).map { [.hosts(hosts)] + $0 }
+                    return message.write(setting).map { [.hosts(hosts)] + $0 }
                 }
             )
         }

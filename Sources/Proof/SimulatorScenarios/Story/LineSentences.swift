@@ -56,11 +56,11 @@ enum LineSentences {
         ),
     ]
 
-    private static let settings: [Sentence<ScenarioLine>] = Setting.sentences.table.map { sentence in
+    private static let settings: [Sentence<ScenarioLine>] = Setting.messages.table.map { message in
         Sentence(
-            sentence.template,
-            read: { .setting(sentence.read($0)) },
-            write: { if case .setting(let setting) = $0 { sentence.write(setting) } else { nil } }
+            message.template,
+            read: { .setting(message.read($0)) },
+            write: { if case .setting(let setting) = $0 { message.write(setting) } else { nil } }
         )
     }
 }

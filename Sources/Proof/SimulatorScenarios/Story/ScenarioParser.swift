@@ -128,7 +128,7 @@ struct ScenarioParser {
     private func understand<Meaning>(
         _ words: [Substring],
         from start: Int,
-        _ sentences: Sentences<Meaning>
+        _ messages: Sentences<Meaning>
     ) throws(ScenarioMistake) -> Meaning {
         if let hosts {
             for word in words {
@@ -137,7 +137,7 @@ struct ScenarioParser {
             }
         }
         do throws(Misread) {
-            return try sentences.read(words[start...])
+            return try messages.read(words[start...])
         } catch {
             guard error.place < words.count else { throw mistake("the line ends too early", error.allowed) }
             throw mistake("is not understood here", word: words[error.place], error.allowed)

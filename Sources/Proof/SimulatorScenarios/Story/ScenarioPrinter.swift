@@ -7,7 +7,7 @@ extension Scenario {
         lines.append(LineSentences.all.text(of: .hosts(hosts)))
         lines.append(LineSentences.all.text(of: .timing(timing)))
         lines.append(LineSentences.all.text(of: .seed(seed)))
-        lines += settings.map(Setting.sentences.text)
+        lines += settings.map(Setting.messages.text)
         lines += acts.map { "at \(SpanText.write($0.time)) \(ActSentences.all.text(of: $0.act))" }
         lines.append(LineSentences.all.text(of: .ending(ending)))
         lines += expectations.map { "expect \($0.text)" }
@@ -20,7 +20,7 @@ extension Scenario {
     }
 
     /// All sentence forms for the manual, grouped by where they may appear.
-    package static var language: [(place: String, sentences: [String])] {
+    package static var language: [(place: String, messages: [String])] {
         [
             ("a line", LineSentences.all.templates),
             ("after 'at TIME'", ActSentences.all.templates),
@@ -30,8 +30,8 @@ extension Scenario {
 
     /// The whole language, with one sentence form per line.
     package static var manual: String {
-        language.map { place, sentences in
-            "\(place):\n" + sentences.map { "  \($0)\n" }.joined()
+        language.map { place, messages in
+            "\(place):\n" + messages.map { "  \($0)\n" }.joined()
         }.joined(separator: "\n")
     }
 

@@ -58,15 +58,15 @@ package struct Setting: Equatable, Sendable {
         make("weight of {hosts} {number65535}", .hosts(hosts), .number(weight))
     }
 
-    static let sentences = Sentences<Setting>(table.indices.map(sentence))
+    static let messages = Sentences<Setting>(table.indices.map(message))
 
     /// The sentences for settings that can change during a run.
-    static let changeable = table.indices.filter { table[$0].isChangeable }.map(sentence)
+    static let changeable = table.indices.filter { table[$0].isChangeable }.map(message)
 
     /// The sentences for settings in a host's configuration, except the weight.
-    static let ofConfigurations = table.indices.filter { table[$0].isPolicy }.map(sentence)
+    static let ofConfigurations = table.indices.filter { table[$0].isPolicy }.map(message)
 
-    private static func sentence(_ kind: Int) -> Sentence<Setting> {
+    private static func message(_ kind: Int) -> Sentence<Setting> {
         Sentence(
             table[kind].template,
             read: { Setting(kind: kind, fields: $0.values) },

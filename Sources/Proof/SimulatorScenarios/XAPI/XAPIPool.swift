@@ -259,7 +259,7 @@ package final class XAPIPool {
         }
     }
 
-    private func fail(_ rule: String, _ sentence: String) {
-        broken = broken ?? "[\(rule)] \(sentence), at \(world.now)"
+    private func fail(_ rule: String, _ message: String) {
+        broken = broken ?? "[\(rule)] \(message), at \(world.now)"
     }
 }

@@ -67,7 +67,7 @@ extension LogLine {
         self.init(
             priority: record.level.priority,
             level: record.level.rawValue,
-            message: record.sentence,
+            message: record.message,
             fields: record.fields.merging([
                 "MESSAGE_ID": record.kind.messageID, "EVENT": record.kind.rawValue,
             ]) { _, id in id },

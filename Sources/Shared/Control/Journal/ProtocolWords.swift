@@ -13,7 +13,7 @@ package enum ProtocolWords {
         case .left: "left"
         case .fenced: "fenced"
         case .unguarded: "unguarded"
-        case .heldOut: "held-out"
+        case .quarantined: "quarantined"
         case .disabled: "disabled"
         }
     }
@@ -38,7 +38,7 @@ package enum ProtocolWords {
         }
     }
 
-    package static func sentence(_ reason: RemovalReason) -> String {
+    package static func message(_ reason: RemovalReason) -> String {
         switch reason {
         case .silent:
             "nobody hears it, it does not write the statefile, and no host renews its lease [FAULT-1]"
@@ -54,7 +54,7 @@ package enum ProtocolWords {
 
     static func word(_ reason: SelfFenceReason) -> String { SelfFenceWord(reason).rawValue }
 
-    package static func sentence(_ reason: SelfFenceReason) -> String {
+    package static func message(_ reason: SelfFenceReason) -> String {
         switch reason {
         case .leaseExpired: "its lease ended: neither the statefile nor other hosts renewed it"
         case .removedFromView: "the pool has removed it from the members [VIEW-5]"
@@ -82,17 +82,17 @@ package enum ProtocolWords {
     static func word(_ obstacle: JoinObstacle) -> String {
         switch obstacle {
         case .noStatefile: "no-statefile"
-        case .quarantine: "quarantine"
+        case .lateWriteWait: "late-write-wait"
         case .notHeard: "not-heard"
         case .waitingForHosts: "waiting-for-hosts"
         case .notCertified: "not-certified"
-        case .heldOut: "held-out"
+        case .quarantined: "quarantined"
         case .poolDisabled: "pool-disabled"
         case .watchdog: "watchdog"
         case .olderVersion: "older-version"
         case .guestsFromBefore: "guests-from-before"
-        case .otherLife: "other-life"
-        case .earlierLife: "earlier-life"
+        case .otherIncarnation: "other-incarnation"
+        case .earlierIncarnation: "earlier-incarnation"
         }
     }
 }

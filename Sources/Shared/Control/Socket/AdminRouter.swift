@@ -32,9 +32,9 @@ package struct AdminRouter: Sendable {
         let isQuestion = Command.self is any AdminQuestion.Type
         handlers[Command.name] = { [changes] id, line, peer in
             guard !peer.mayOnlyAsk || isQuestion else {
-                let sentence =
+                let message =
                     "user \(peer.userID) has read-only access: '\(Command.name)' is for root; run it with sudo"
-                return AdminFraming.refusalLine(id: id, AdminFailure(.forbidden, sentence))
+                return AdminFraming.refusalLine(id: id, AdminFailure(.forbidden, message))
             }
             let command: Command
             do {
@@ -76,14 +76,14 @@ package struct AdminRouter: Sendable {
         do {
             head = try AdminFraming.RequestHead(jsonBytes: line)
         } catch {
-            let sentence =
+            let message =
                 "the line is not a JSON object with a number 'id' and a string 'command': \(Self.say(error))"
-            return AdminFraming.refusalLine(id: 0, AdminFailure(.malformedRequest, sentence))
+            return AdminFraming.refusalLine(id: 0, AdminFailure(.malformedRequest, message))
         }
         guard let handler = handlers[head.command] else {
             let known = commands.joined(separator: ", ")
-            let sentence = "there is no command '\(head.command.prefix(64))' here; known: \(known)"
-            return AdminFraming.refusalLine(id: head.id, AdminFailure(.unknownCommand, sentence))
+            let message = "there is no command '\(head.command.prefix(64))' here; known: \(known)"
+            return AdminFraming.refusalLine(id: head.id, AdminFailure(.unknownCommand, message))
         }
         return handler(head.id, line, peer)
     }

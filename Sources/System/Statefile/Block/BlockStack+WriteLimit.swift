@@ -37,9 +37,9 @@ extension BlockStack {
     {
         let sessions = layers(of: device).flatMap { disk in
             // A SCSI device is in HOST/SESSION/TARGET.
-            let folder = disk + "/device/../../iscsi_session"
-            return ((try? Folder.names(in: folder)) ?? []).compactMap {
-                SmallFile.firstLine(of: "\(folder)/\($0)/recovery_tmo").flatMap { Int($0) }
+            let directory = disk + "/device/../../iscsi_session"
+            return ((try? Directory.names(in: directory)) ?? []).compactMap {
+                SmallFile.firstLine(of: "\(directory)/\($0)/recovery_tmo").flatMap { Int($0) }
             }
         }
         // A negative value waits for ever.

@@ -44,7 +44,7 @@ extension BlockStack {
 
     private func writePath(below device: (major: UInt32, minor: UInt32)) -> WritePath {
         let disks = layers(of: device).filter {
-            !SmallFile.exists($0 + "/partition") && ((try? Folder.names(in: $0 + "/slaves")) ?? []).isEmpty
+            !SmallFile.exists($0 + "/partition") && ((try? Directory.names(in: $0 + "/slaves")) ?? []).isEmpty
         }
         let found = disks.compactMap(servers)
         let isNetwork =
@@ -55,8 +55,8 @@ extension BlockStack {
 
     /// The servers of a disk of iscsi_tcp, NVMe over TCP or RBD; nil for any other.
     private func servers(of disk: String) -> [String]? {
-        func names(_ folder: String, _ prefix: String) -> [String] {
-            ((try? Folder.names(in: folder)) ?? []).filter { $0.hasPrefix(prefix) }
+        func names(_ directory: String, _ prefix: String) -> [String] {
+            ((try? Directory.names(in: directory)) ?? []).filter { $0.hasPrefix(prefix) }
         }
         if words(in: disk + "/uevent", between: "\n").contains(where: { $0.hasPrefix("DEVNAME=rbd") }) {
             return []

@@ -12,7 +12,7 @@ package struct BlockStack: Sendable {
     private let root: String
     let proc: String
 
-    /// Deeper than any real stack; sysfs has no cycles, but a test's folder may.
+    /// Deeper than any real stack; sysfs has no cycles, but a test's directory may.
     private static let depthLimit = 8
 
     package init(sysfs root: String = "/sys", proc: String = "/proc") {
@@ -29,7 +29,7 @@ package struct BlockStack: Sendable {
     /// them.
     package func pathCount(_ path: String) -> Int? {
         guard let layer = multipathLayer(below: path) else { return nil }
-        let count = ["/slaves", "/multipath"].flatMap { (try? Folder.names(in: layer + $0)) ?? [] }.count
+        let count = ["/slaves", "/multipath"].flatMap { (try? Directory.names(in: layer + $0)) ?? [] }.count
         return count > 0 ? count : nil
     }
 
@@ -51,7 +51,7 @@ package struct BlockStack: Sendable {
         layers(of: device).first { layer in
             SmallFile.firstLine(of: layer + "/dm/uuid")?.hasPrefix("mpath-") == true
                 // An NVMe multipath device belongs to the subsystem, not to a controller.
-                || Folder.target(ofLink: layer)?.contains("/nvme-subsystem/") == true
+                || Directory.target(ofLink: layer)?.contains("/nvme-subsystem/") == true
         }
     }
 
@@ -79,8 +79,8 @@ package struct BlockStack: Sendable {
 
     /// Why `path`, which need not exist yet, is no place for a statefile: a lock of Ceph changes hands.
     package func cephObstacle(to path: String) -> String? {
-        let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
-        return (numbers(of: path) ?? numbers(of: folder)).flatMap {
+        let directory = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
+        return (numbers(of: path) ?? numbers(of: directory)).flatMap {
             cephObstacle(major: $0.major, minor: $0.minor)
         }
         .map { "\(path) is on \($0)" }
@@ -111,7 +111,7 @@ package struct BlockStack: Sendable {
         return found == .rbd && images.isEmpty ? obstacle("an RBD image that may have exclusive-lock") : nil
     }
 
-    /// The folder in which the kernel describes the RBD image of a layer.
+    /// The directory in which the kernel describes the RBD image of a layer.
     private func image(of layer: String) -> String? {
         words(in: layer + "/uevent", between: "\n").first { $0.hasPrefix("DEVNAME=rbd") }
             .map { "\(root)/bus/rbd/devices/\($0.drop { !$0.isNumber }.prefix { $0.isNumber })" }
@@ -154,13 +154,13 @@ package struct BlockStack: Sendable {
         layers("\(root)/dev/block/\(device.major):\(device.minor)", depth: 0)
     }
 
-    /// The folders of a device and of all devices below it, from the top down.
+    /// The directories of a device and of all devices below it, from the top down.
     private func layers(_ device: String, depth: Int) -> [String] {
         guard depth < BlockStack.depthLimit else { return [] }
-        // A partition's folder is inside that of its disk, and only the disk has `slaves`.
+        // A partition's directory is inside that of its disk, and only the disk has `slaves`.
         let below =
             SmallFile.exists(device + "/partition")
-            ? [".."] : ((try? Folder.names(in: device + "/slaves")) ?? []).map { "slaves/" + $0 }
+            ? [".."] : ((try? Directory.names(in: device + "/slaves")) ?? []).map { "slaves/" + $0 }
         return [device] + below.flatMap { layers(device + "/" + $0, depth: depth + 1) }
     }
 }

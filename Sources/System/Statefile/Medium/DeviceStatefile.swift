@@ -24,7 +24,7 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
     private var isUsable = false
     private var hasFailed = false
     private var hadError = false
-    private var isQuarantineReported = false
+    private var isLateWriteWaitReported = false
     private var isPathReported = false
 
     private var latePlaces = LatePlaces(count: StatefileShape.ballotSubBlocks)
@@ -154,21 +154,21 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
         }
     }
 
-    /// Whether VIEW-3's quarantine is over.
-    package mutating func formerLivesSettled(now: MonotonicInstant) -> Bool {
+    /// Whether VIEW-3's late-write wait is over.
+    package mutating func formerIncarnationsSettled(now: MonotonicInstant) -> Bool {
         report.begin(.idle, at: now)
         let isOver = staleWrites.isOver(now: now, openPath: device.pathOfFormerWrites)
-        if !isOver || !isQuarantineReported {
+        if !isOver || !isLateWriteWaitReported {
             let obstacle = staleWrites.obstacle
-            report.update { $0.quarantine = obstacle }
-            isQuarantineReported = isOver
+            report.update { $0.lateWriteWait = obstacle }
+            isLateWriteWaitReported = isOver
         }
-        recordOpenPath(isQuarantineOver: isOver)
+        recordOpenPath(isLateWriteWaitOver: isOver)
         recordEndOfRound()
         return isOver
     }
 
-    package mutating func restartQuarantine(now: MonotonicInstant) {
+    package mutating func restartLateWriteWait(now: MonotonicInstant) {
         staleWrites.restart(now: now)
         device.resetTakeover()
     }
@@ -207,9 +207,9 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
         }
     }
 
-    /// Reports a path that blocks ballot writes again after the quarantine has ended.
-    private mutating func recordOpenPath(isQuarantineOver: Bool) {
-        let path = isQuarantineOver ? device.pathOfFormerWrites : nil
+    /// Reports a path that blocks ballot writes again after the late-write wait has ended.
+    private mutating func recordOpenPath(isLateWriteWaitOver: Bool) {
+        let path = isLateWriteWaitOver ? device.pathOfFormerWrites : nil
         guard path != nil || isPathReported else { return }
         isPathReported = path != nil
         report.update { $0.openPath = path }

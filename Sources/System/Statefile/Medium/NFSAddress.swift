@@ -1,10 +1,10 @@
 import LinuxPlatform
 
-/// A folder on an NFS server, with the client's connection options.
+/// A directory on an NFS server, with the client's connection options.
 package struct NFSAddress: Hashable, Sendable, CustomStringConvertible {
     /// The server's IPv4 or IPv6 address, without brackets.
     package var server: String
-    /// The folder on the server, absolute.
+    /// The directory on the server, absolute.
     package var path: String
     /// The port of the NFS service; nil asks the portmapper.
     package var nfsPort: UInt16?
@@ -15,7 +15,7 @@ package struct NFSAddress: Hashable, Sendable, CustomStringConvertible {
     /// The group id that requests carry; nil: this process's own.
     package var gid: UInt32?
 
-    /// A folder with everything else left to the defaults.
+    /// A directory with everything else left to the defaults.
     package init(server: String, path: String) {
         self.server = server
         self.path = path
@@ -25,7 +25,7 @@ package struct NFSAddress: Hashable, Sendable, CustomStringConvertible {
     init(afterScheme text: Substring) throws(StatefileAddressError) {
         let halves = text.split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
         let place = halves[0]
-        guard let slash = place.firstIndex(of: "/") else { throw .noFolder(String(place)) }
+        guard let slash = place.firstIndex(of: "/") else { throw .noDirectory(String(place)) }
         let authority = String(place[..<slash])
         let server =
             authority.hasPrefix("[") && authority.hasSuffix("]")
@@ -36,7 +36,7 @@ package struct NFSAddress: Hashable, Sendable, CustomStringConvertible {
         }
         var path = String(place[slash...])
         while path.count > 1, path.hasSuffix("/") { path.removeLast() }
-        guard path.count > 1 else { throw .noFolder(path) }
+        guard path.count > 1 else { throw .noDirectory(path) }
         self.init(server: server, path: path)
         guard halves.count > 1 else { return }
         for option in halves[1].split(separator: "&") { try parse(option) }

@@ -1,7 +1,8 @@
 package import LinuxPlatform
 package import PoolModel
 
-/// Implements VIEW-3's quarantine, which lasts until no write of this host's former lives can land.
+/// Implements VIEW-3's late-write wait, which lasts until no write of this host's former incarnations can
+/// land.
 ///
 /// Within one boot, each process holds a lock file in the run directory. The kernel releases the lock only
 /// after the last thread has left its last system call, so a hung write keeps it locked.
@@ -23,7 +24,7 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
 
     private static let underWay = Int64.max
 
-    /// Why the quarantine is not over, for status.
+    /// Why the late-write wait is not over, for status.
     package enum Obstacle: Hashable, Sendable, CustomStringConvertible {
         /// The lock file cannot be made.
         case noLockFile(SystemError)
@@ -31,7 +32,7 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
         case lockTaken(path: String)
         /// The waiting time since boot, or since a former write failed, is not over.
         case waiting(until: MonotonicInstant)
-        /// This run has not yet taken over a path that a former life may have written to.
+        /// This run has not yet taken over a path that a former incarnation may have written to.
         case path(String, until: MonotonicInstant?)
         /// The Ceph client of a former run is not blocklisted yet, for this reason.
         case client(String)
@@ -68,7 +69,7 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
         self.bound = bound
     }
 
-    /// The quarantine with this lock file and waiting time since boot.
+    /// The late-write wait with this lock file and waiting time since boot.
     package init(lockPath: String, lateWriteWait: TimeSpan) {
         self.init(lockPath: lockPath, bound: .sinceBoot(lateWriteWait))
     }
@@ -93,7 +94,7 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
         return true
     }
 
-    /// Whether no former life's write can land any more; once true it stays true until `restart`.
+    /// Whether no former incarnation's write can land any more; once true it stays true until `restart`.
     ///
     /// `openPath` is the device's `pathOfFormerWrites`. Does not block.
     package mutating func isOver(now: MonotonicInstant, openPath: String? = nil) -> Bool {
@@ -104,7 +105,8 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
         return isSettled
     }
 
-    /// Begins the quarantine again, because a life on another machine may have written until now.
+    /// Begins the late-write wait again, because an incarnation on another machine may have written until
+    /// now.
     ///
     /// A configured waiting time always applies then. That machine may have used another initiator name.
     package mutating func restart(now: MonotonicInstant) {

@@ -4,7 +4,7 @@ package import LinuxPlatform
 ///
 /// - a path: `/srv/statefile`, `/dev/disk/by-id/scsi-36001405…`
 /// - `iscsi://[user@]portal[:port][,portal2[:port]]/target/lun`
-/// - `nfs://server/folder[?option=value&…]`
+/// - `nfs://server/directory[?option=value&…]`
 /// - `rados://pool[/namespace]/name[?user=&conf=]`
 ///
 /// An address never holds a secret, because many people can read command lines and logs. CHAP secrets have
@@ -14,7 +14,7 @@ package enum StatefileAddress: Hashable, Sendable, CustomStringConvertible {
     case path(String)
     /// A logical unit, reached without the kernel.
     case iscsi(ISCSIAddress)
-    /// A folder on a server, reached without the kernel.
+    /// A directory on a server, reached without the kernel.
     case nfs(NFSAddress)
     /// Objects in a Ceph pool.
     case rados(RADOSAddress)
@@ -22,7 +22,7 @@ package enum StatefileAddress: Hashable, Sendable, CustomStringConvertible {
     /// The forms, for messages and help.
     package static let forms = """
         a path, iscsi://[user@]portal[:port][,portal2[:port]]/target/lun, \
-        nfs://server/folder[?nfsport=&mountport=&uid=&gid=], or rados://pool[/namespace]/name[?user=&conf=]
+        nfs://server/directory[?nfsport=&mountport=&uid=&gid=], or rados://pool[/namespace]/name[?user=&conf=]
         """
 
     /// Reads an address.
@@ -75,8 +75,8 @@ package enum StatefileAddressError: Error, Equatable, Sendable, CustomStringConv
     case badLUN(String)
     /// The user name is empty or has invalid characters.
     case badUser
-    /// The folder is missing, or not absolute.
-    case noFolder(String)
+    /// The directory is missing, or not absolute.
+    case noDirectory(String)
     case unknownOption(String)
     /// The Ceph pool or the name is missing or invalid.
     case noObject
@@ -106,7 +106,7 @@ package enum StatefileAddressError: Error, Equatable, Sendable, CustomStringConv
             "has '\(text)' as its LUN; use a number from 0 to \(ISCSIAddress.largestLUN)"
         case .badUser:
             "has an empty user name, or one with characters other than letters, digits and . _ - + :"
-        case .noFolder(let text): "has no folder ('\(text)'); use nfs://server/folder"
+        case .noDirectory(let text): "has no directory ('\(text)'); use nfs://server/directory"
         case .unknownOption(let name):
             "has the option '\(name)'; the options are version, nfsport, mountport, uid and gid"
         case .noObject:

@@ -128,7 +128,7 @@ package enum TransportKind: String, BitwiseCopyable, Sendable {
     case block
     /// A logical unit, over libiscsi.
     case iscsi
-    /// A folder, over libnfs.
+    /// A directory, over libnfs.
     case nfs
     /// Objects in a Ceph pool, over librados.
     case rados

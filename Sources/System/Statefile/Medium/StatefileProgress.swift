@@ -11,8 +11,8 @@ package final class StatefileProgress: Sendable {
         package var facts: DeviceFacts?
         /// What went wrong last; nil after a round without errors.
         package var error: StatefileError?
-        /// Why VIEW-3's quarantine continues; nil once it is over.
-        package var quarantine: StaleWriteGuard.Obstacle?
+        /// Why VIEW-3's late-write wait continues; nil once it is over.
+        package var lateWriteWait: StaleWriteGuard.Obstacle?
         /// A storage path on which a delayed write of this run may still land; ballot writes wait while it is
         /// set.
         package var openPath: String?

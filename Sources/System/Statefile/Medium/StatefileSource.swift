@@ -3,7 +3,7 @@ package import PoolModel
 /// A statefile's address and access settings, from the configuration or the command line.
 package struct StatefileSource: Sendable, Equatable, CustomStringConvertible {
     package var address: StatefileAddress
-    /// How long a write of a former life may still land, if the operator set it.
+    /// How long a write of a former incarnation may still land, if the operator set it.
     package var lateWriteWait: TimeSpan?
     /// This host's iSCSI initiator name, unique in the storage network.
     ///

@@ -6,14 +6,14 @@ package import StatefileLayout
 
 /// Ballot records: a file for each host and daemon run.
 extension NFSDevice {
-    /// How often a changing folder is reread before the read fails.
+    /// How often a changing directory is reread before the read fails.
     static var repeatLimit: Int { 16 }
 
     /// Reads the ballot sub-blocks of the first rows.
     ///
-    /// The call lists the folder, looks up and reads each file, and lists the folder again. It starts over if
-    /// the list changed or a file is gone or stale. A row's sub-blocks come from its newest file with an
-    /// intact record. Without such a file they are zeros, and the ballot read fails.
+    /// The call lists the directory, looks up and reads each file, and lists the directory again. It starts
+    /// over if the list changed or a file is gone or stale. A row's sub-blocks come from its newest file with
+    /// an intact record. Without such a file they are zeros, and the ballot read fails.
     package mutating func readBallots(
         _ geometry: StatefileGeometry,
         rowCount: Int,
@@ -22,10 +22,10 @@ extension NFSDevice {
     ) throws(StatefileError) {
         let start = clock.now()
         do throws(NFSError) {
-            guard let folder = layout?.folder(.ballots), geometry == folder.codec.geometry else {
-                throw .refused(address, .lookingUp(RunPart.ballots.folderName), .noSuchName)
+            guard let directory = layout?.directory(.ballots), geometry == directory.codec.geometry else {
+                throw .refused(address, .lookingUp(RunPart.ballots.directoryName), .noSuchName)
             }
-            try readBallots(folder, rowCount, into: &buffer, deadline: deadline)
+            try readBallots(directory, rowCount, into: &buffer, deadline: deadline)
         } catch {
             throw fail(error)
         }
@@ -33,7 +33,7 @@ extension NFSDevice {
     }
 
     private mutating func readBallots(
-        _ folder: RunFolder,
+        _ directory: RunDirectory,
         _ rowCount: Int,
         into buffer: inout AlignedBuffer,
         deadline: MonotonicInstant
@@ -41,22 +41,22 @@ extension NFSDevice {
         for _ in 0..<NFSDevice.repeatLimit {
             do throws(NFSError) {
                 let isSettled = try session.lend(.closed(address)) { session throws(NFSError) in
-                    let before = try folder.listing(over: &session, deadline: deadline)
-                    try folder.readNewest(
+                    let before = try directory.listing(over: &session, deadline: deadline)
+                    try directory.readNewest(
                         of: before,
                         rowCount: rowCount,
                         into: &buffer,
                         over: &session,
                         deadline: deadline
                     )
-                    return try folder.listing(over: &session, deadline: deadline) == before
+                    return try directory.listing(over: &session, deadline: deadline) == before
                 }
                 if isSettled { return }
             } catch {
                 guard error.isSurpassed, session?.isOpen == true else { throw error }
             }
         }
-        throw .restless(address, name: folder.name)
+        throw .restless(address, name: directory.name)
     }
 
     /// Writes one sub-block of this run's file.
@@ -70,7 +70,7 @@ extension NFSDevice {
         let start = clock.now()
         do throws(NFSError) {
             guard let own = writer?.own, writer?.part == .ballots else {
-                throw .noOwnFile(address, folder: RunPart.ballots.folderName)
+                throw .noOwnFile(address, directory: RunPart.ballots.directoryName)
             }
             precondition(own.row == owner.row, "a host writes its own ballots only")
             try writeToRunFile(
@@ -88,7 +88,7 @@ extension NFSDevice {
     }
 }
 
-extension RunFolder {
+extension RunDirectory {
     /// Reads each row's newest file with an intact record into `buffer`, or zeros if there is none.
     ///
     /// Throws `noSuchName` if a file has vanished. A newer file then exists, and the listing is out of date.

@@ -3,12 +3,12 @@ import LinuxPlatform
 package import PoolModel
 package import StatefileLayout
 
-/// *Format* leaves only one file per row, of run 0, in each of the two folders.
+/// *Format* leaves only one file per row, of run 0, in each of the two directories.
 extension NFSDevice {
     /// Writes the whole ballot area from `buffer`, and makes room for pool records.
     ///
-    /// Every file is new, so that no write of a former life can land in it. Hosts of the former generation
-    /// then find no record of theirs.
+    /// Every file is new, so that no write of a former incarnation can land in it. Hosts of the former
+    /// generation then find no record of theirs.
     package mutating func formatBallots(
         _ buffer: borrowing AlignedBuffer,
         _ geometry: StatefileGeometry,
@@ -18,7 +18,7 @@ extension NFSDevice {
             // The header was written before, with this geometry.
             try findLayout(deadline: deadline)
             guard let header = layout?.header, header.geometry == geometry else { throw .closed(address) }
-            let ballots = try makeFolder(.ballots, header, deadline: deadline)
+            let ballots = try makeDirectory(.ballots, header, deadline: deadline)
             for row in 0..<geometry.hostCount {
                 let file = try makeFile(row, in: ballots, deadline: deadline)
                 let bytes = row * ballots.fileBytes..<(row + 1) * ballots.fileBytes
@@ -35,7 +35,7 @@ extension NFSDevice {
             }
             try removeOthers(in: ballots, deadline: deadline)
             if geometry.hasPoolRecords {
-                let records = try makeFolder(.poolRecords, header, deadline: deadline)
+                let records = try makeDirectory(.poolRecords, header, deadline: deadline)
                 for row in 0..<geometry.hostCount {
                     recordFiles[row] = try makeFile(row, in: records, deadline: deadline)
                     try publish(row, in: records, deadline: deadline)
@@ -50,67 +50,67 @@ extension NFSDevice {
 
     private static var temporarySuffix: String { ".format.new" }
 
-    private mutating func makeFolder(
+    private mutating func makeDirectory(
         _ part: RunPart,
         _ header: StatefileHeader,
         deadline: MonotonicInstant
-    ) throws(NFSError) -> RunFolder {
-        let (name, root) = (part.folderName, try session.lend(.closed(address)) { $0.root })
+    ) throws(NFSError) -> RunDirectory {
+        let (name, root) = (part.directoryName, try session.lend(.closed(address)) { $0.root })
         let known = try session.lend(.closed(address)) { session throws(NFSError) in
             try session.lookUp(name, in: root, deadline: deadline)
         }
         if let known {
-            guard known.attributes.isFolder else { throw .refused(address, .making(name), .notAFolder) }
-            return RunFolder(part: part, handle: known.handle, codec: header.codec)
+            guard known.attributes.isDirectory else { throw .refused(address, .making(name), .notADirectory) }
+            return RunDirectory(part: part, handle: known.handle, codec: header.codec)
         }
         let handle = try session.lend(.closed(address)) { session throws(NFSError) in
-            try session.makeFolder(name, in: root, deadline: deadline)
+            try session.makeDirectory(name, in: root, deadline: deadline)
         }
-        made.insert(.folder(part))
-        return RunFolder(part: part, handle: handle, codec: header.codec)
+        made.insert(.directory(part))
+        return RunDirectory(part: part, handle: handle, codec: header.codec)
     }
 
     /// Creates a full-size file under a temporary name.
     private mutating func makeFile(
         _ row: Int,
-        in folder: RunFolder,
+        in directory: RunDirectory,
         deadline: MonotonicInstant
     ) throws(NFSError) -> NFSFileHandle {
         let name = ".\(row)" + NFSDevice.temporarySuffix
         return try session.lend(.closed(address)) { session throws(NFSError) in
-            try session.remove(name, in: folder.handle, deadline: deadline)
-            let file = try session.create(name, in: folder.handle, deadline: deadline)
-            try session.extend(file, to: folder.fileBytes, name: folder.path(name), deadline: deadline)
+            try session.remove(name, in: directory.handle, deadline: deadline)
+            let file = try session.create(name, in: directory.handle, deadline: deadline)
+            try session.extend(file, to: directory.fileBytes, name: directory.path(name), deadline: deadline)
             return file
         }
     }
 
     private mutating func publish(
         _ row: Int,
-        in folder: RunFolder,
+        in directory: RunDirectory,
         deadline: MonotonicInstant
     ) throws(NFSError) {
         try session.lend(.closed(address)) { session throws(NFSError) in
             try session.rename(
                 ".\(row)" + NFSDevice.temporarySuffix,
                 to: RunFileName(row: row, run: 0).description,
-                in: folder.handle,
+                in: directory.handle,
                 deadline: deadline
             )
         }
     }
 
     private mutating func removeOthers(
-        in folder: RunFolder,
+        in directory: RunDirectory,
         deadline: MonotonicInstant
     ) throws(NFSError) {
         try session.lend(.closed(address)) { session throws(NFSError) in
-            for name in try session.list(folder.handle, name: folder.name, deadline: deadline) {
+            for name in try session.list(directory.handle, name: directory.name, deadline: deadline) {
                 let file = RunFileName(name)
                 let isOurs = file != nil || RunFileName.isTemporary(name)
-                let isNew = file.map { $0.run == 0 && $0.row < folder.codec.geometry.hostCount } ?? false
+                let isNew = file.map { $0.run == 0 && $0.row < directory.codec.geometry.hostCount } ?? false
                 guard isOurs, !isNew else { continue }
-                try session.remove(name, in: folder.handle, deadline: deadline)
+                try session.remove(name, in: directory.handle, deadline: deadline)
             }
         }
     }

@@ -7,18 +7,18 @@ extension NFSDevice {
     /// This detects a read-only export, missing permissions and a full disk.
     package mutating func proveWriting(until deadline: MonotonicInstant) throws(StatefileError) {
         do throws(NFSError) {
-            guard let folder = layout?.folder(.ballots) else { throw .closed(address) }
+            guard let directory = layout?.directory(.ballots) else { throw .closed(address) }
             let name = RunFileName(row: 0, run: 0).temporary(nonce: .random(in: 0 ... .max))
-            let path = folder.path(name)
-            let content = AlignedBuffer(minimumByteCount: folder.fileBytes)
+            let path = directory.path(name)
+            let content = AlignedBuffer(minimumByteCount: directory.fileBytes)
             let file = try session.lend(.closed(address)) { session throws(NFSError) in
-                try session.create(name, in: folder.handle, deadline: deadline)
+                try session.create(name, in: directory.handle, deadline: deadline)
             }
             var failure: NFSError?
             do throws(NFSError) {
                 try session.writeLent(
                     content,
-                    0..<folder.fileBytes,
+                    0..<directory.fileBytes,
                     to: file,
                     offsetBytes: 0,
                     name: path,
@@ -29,7 +29,7 @@ extension NFSDevice {
                 failure = error
             }
             try session.lend(.closed(address)) { session throws(NFSError) in
-                try session.remove(name, in: folder.handle, deadline: deadline)
+                try session.remove(name, in: directory.handle, deadline: deadline)
             }
             if let failure { throw failure }
         } catch {

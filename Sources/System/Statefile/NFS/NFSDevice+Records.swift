@@ -132,11 +132,13 @@ extension NFSDevice {
         into buffer: inout AlignedBuffer,
         deadline: MonotonicInstant
     ) throws(NFSError) {
-        guard let folder = layout?.folder(.poolRecords) else {
-            throw .refused(address, .lookingUp(RunPart.poolRecords.folderName), .noSuchName)
+        guard let directory = layout?.directory(.poolRecords) else {
+            throw .refused(address, .lookingUp(RunPart.poolRecords.directoryName), .noSuchName)
         }
         for _ in 0..<NFSDevice.repeatLimit {
-            guard let handle = try recordHandle(place.row, in: folder, deadline: deadline) else { continue }
+            guard let handle = try recordHandle(place.row, in: directory, deadline: deadline) else {
+                continue
+            }
             let part = NFSReadPart(
                 file: handle,
                 offsetBytes: place.offsetBytes,
@@ -145,7 +147,7 @@ extension NFSDevice {
             )
             do throws(NFSError) {
                 try session.lend(.closed(address)) { session throws(NFSError) in
-                    try session.read([part], into: &buffer, name: folder.name, deadline: deadline)
+                    try session.read([part], into: &buffer, name: directory.name, deadline: deadline)
                 }
                 return
             } catch {
@@ -153,23 +155,23 @@ extension NFSDevice {
                 guard error.isSurpassed else { throw error }
             }
         }
-        throw .restless(address, name: folder.name)
+        throw .restless(address, name: directory.name)
     }
 
     /// The newest file of a row; nil when it went away while it was looked up.
     private mutating func recordHandle(
         _ row: Int,
-        in folder: RunFolder,
+        in directory: RunDirectory,
         deadline: MonotonicInstant
     ) throws(NFSError) -> NFSFileHandle? {
         if let known = recordFiles[row] { return known }
         let address = address
         let found = try session.lend(.closed(address)) { session throws(NFSError) in
-            let listing = try folder.listing(over: &session, deadline: deadline)
+            let listing = try directory.listing(over: &session, deadline: deadline)
             guard let newest = listing.files(of: row).last else {
-                throw NFSError.refused(address, .lookingUp(folder.path("\(row).*")), .noSuchName)
+                throw NFSError.refused(address, .lookingUp(directory.path("\(row).*")), .noSuchName)
             }
-            return try session.lookUp(newest.description, in: folder.handle, deadline: deadline)
+            return try session.lookUp(newest.description, in: directory.handle, deadline: deadline)
         }
         recordFiles[row] = found?.handle
         return found?.handle
@@ -189,7 +191,7 @@ extension NFSDevice {
             // *Format* made the file.
             handle = made
         } else {
-            throw .noOwnFile(address, folder: RunPart.poolRecords.folderName)
+            throw .noOwnFile(address, directory: RunPart.poolRecords.directoryName)
         }
         try writeToRunFile(handle, buffer, count, place.offsetBytes, .poolRecords, deadline: deadline)
     }
@@ -209,7 +211,7 @@ extension NFSDevice {
                 0..<count,
                 to: handle,
                 offsetBytes: offset,
-                name: part.folderName,
+                name: part.directoryName,
                 deadline: deadline,
                 closed: .closed(address)
             )

@@ -4,8 +4,8 @@ package import PoolModel
 enum MadePart: Hashable, Sendable {
     /// The file with header and slots.
     case main
-    /// A folder of run files.
-    case folder(RunPart)
+    /// A directory of run files.
+    case directory(RunPart)
 }
 
 extension NFSDevice {
@@ -24,9 +24,9 @@ extension NFSDevice {
                     try session.remove(NFSDevice.mainName, in: session.root, deadline: deadline)
                 }
             }
-            for part in [RunPart.ballots, .poolRecords] where made.contains(.folder(part)) {
+            for part in [RunPart.ballots, .poolRecords] where made.contains(.directory(part)) {
                 try session.lend(.closed(address)) { session throws(NFSError) in
-                    try NFSDevice.removeFolder(part.folderName, over: &session, deadline: deadline)
+                    try NFSDevice.removeDirectory(part.directoryName, over: &session, deadline: deadline)
                 }
             }
             made = []
@@ -35,15 +35,15 @@ extension NFSDevice {
         }
     }
 
-    private static func removeFolder(
+    private static func removeDirectory(
         _ name: String,
         over session: inout NFSSession,
         deadline: MonotonicInstant
     ) throws(NFSError) {
-        guard let folder = try session.lookUp(name, in: session.root, deadline: deadline) else { return }
-        for file in try session.list(folder.handle, name: name, deadline: deadline) {
-            try session.remove(file, in: folder.handle, deadline: deadline)
+        guard let directory = try session.lookUp(name, in: session.root, deadline: deadline) else { return }
+        for file in try session.list(directory.handle, name: name, deadline: deadline) {
+            try session.remove(file, in: directory.handle, deadline: deadline)
         }
-        try session.removeFolder(name, in: session.root, deadline: deadline)
+        try session.removeDirectory(name, in: session.root, deadline: deadline)
     }
 }

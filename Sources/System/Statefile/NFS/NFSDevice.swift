@@ -3,7 +3,7 @@ import LinuxPlatform
 package import PoolModel
 import StatefileLayout
 
-/// A statefile in a folder of an NFS server, through libnfs.
+/// A statefile in a directory of an NFS server, through libnfs.
 ///
 /// | file | holds |
 /// |---|---|
@@ -39,7 +39,7 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
     /// Writes that were given up; `mayLand` is true while one of them may land in the run file in use.
     package internal(set) var lateWrites = LateWrites()
 
-    /// The header and the folder handles.
+    /// The header and the directory handles.
     struct Layout {
         let header: StatefileHeader
         /// Whether *format* has finished; no run starts before that.
@@ -47,9 +47,9 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
         var ballots: NFSFileHandle?
         var records: NFSFileHandle?
 
-        func folder(_ part: RunPart) -> RunFolder? {
+        func directory(_ part: RunPart) -> RunDirectory? {
             let handle = part == .ballots ? ballots : records
-            return handle.map { RunFolder(part: part, handle: $0, codec: header.codec) }
+            return handle.map { RunDirectory(part: part, handle: $0, codec: header.codec) }
         }
     }
 
@@ -91,7 +91,7 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
     package var pathOfFormerWrites: String? {
         guard let writer, writer.own == nil else { return nil }
         return
-            "the file that a former run wrote in \(writer.part.folderName) (the file of this run could not be made: "
+            "the file that a former run wrote in \(writer.part.directoryName) (the file of this run could not be made: "
             + "\(writer.obstacle))"
     }
 
@@ -136,7 +136,7 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
             try session.lookUp(name, in: session.root, deadline: deadline)
         }
         if let file = found, !file.attributes.isRegular {
-            throw .refused(address, .lookingUp(name), .isAFolder)
+            throw .refused(address, .lookingUp(name), .isADirectory)
         }
         if found.map({ $0.attributes.byteCount == 0 }) ?? true {
             found = try makeMain(over: found?.handle, deadline: deadline)
@@ -187,23 +187,23 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
             return
         }
         let parts = [RunPart.ballots, .poolRecords]
-        let folders = try session.lend(.closed(address)) { session throws(NFSError) in
-            try session.lookUp(parts.map(\.folderName), in: session.root, deadline: deadline)
+        let directories = try session.lend(.closed(address)) { session throws(NFSError) in
+            try session.lookUp(parts.map(\.directoryName), in: session.root, deadline: deadline)
         }
         layout = Layout(
             header: header,
             isReady: isReady,
-            ballots: folders[0]?.handle,
-            records: folders[1]?.handle
+            ballots: directories[0]?.handle,
+            records: directories[1]?.handle
         )
     }
 
     // MARK: the file of this run
 
     private mutating func confirmOwnFile(deadline: MonotonicInstant) throws(NFSError) {
-        guard var writer, let folder = layout?.folder(writer.part) else { return }
+        guard var writer, let directory = layout?.directory(writer.part) else { return }
         try session.lend(.closed(address)) { session throws(NFSError) in
-            try writer.confirm(in: folder, over: &session, deadline: deadline)
+            try writer.confirm(in: directory, over: &session, deadline: deadline)
         }
         self.writer = writer
     }
@@ -216,10 +216,10 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
     private mutating func startRunIfDue(deadline: MonotonicInstant) throws(NFSError) {
         let now = clock.now()
         guard var writer, writer.isDue(at: now), deadline - now >= NFSDevice.leastTime else { return }
-        guard let layout, layout.isReady, let folder = layout.folder(writer.part) else { return }
+        guard let layout, layout.isReady, let directory = layout.directory(writer.part) else { return }
         defer { self.writer = writer }
         try session.lend(.closed(address)) { session throws(NFSError) in
-            try writer.start(in: folder, header: layout.header, over: &session, deadline: deadline)
+            try writer.start(in: directory, header: layout.header, over: &session, deadline: deadline)
         }
         // Late writes now land in unlinked files.
         if writer.own != nil { lateWrites.mayLand = false }

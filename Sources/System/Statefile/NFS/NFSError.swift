@@ -12,7 +12,7 @@ package enum NFSStep: Hashable, Sendable, CustomStringConvertible {
     case listing(String)
     case reading(String)
     case writing(String)
-    /// Making a file or folder.
+    /// Making a file or directory.
     case making(String)
     /// Giving a file its final name.
     case renaming(String)
@@ -56,7 +56,7 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
     case noService(NFSAddress, service: String)
     /// The portmapper cannot be asked over IPv6.
     case portsNeeded(NFSAddress)
-    /// The mount service refused the folder.
+    /// The mount service refused the directory.
     case mountRefused(NFSAddress, NFSStatus)
     /// The server answered a request with an error.
     case refused(NFSAddress, NFSStep, NFSStatus)
@@ -68,12 +68,12 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
     case shortWrite(NFSAddress, NFSStep, expected: Int, got: Int)
     /// The file was removed or replaced while it was open.
     case replaced(NFSAddress, name: String)
-    /// A folder changed each time it was read.
+    /// A directory changed each time it was read.
     case restless(NFSAddress, name: String)
-    /// A folder holds more names than a statefile can have.
+    /// A directory holds more names than a statefile can have.
     case tooManyFiles(NFSAddress, name: String)
     /// This run has no file of its own yet, or gave it up.
-    case noOwnFile(NFSAddress, folder: String)
+    case noOwnFile(NFSAddress, directory: String)
     /// The session was given up by an earlier error.
     case closed(NFSAddress)
 
@@ -89,7 +89,7 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
         // With these words, libnfs reports every request that the server's RPC layer denies.
         case .disconnected(let place, let step, let words) where words.contains("not accepted by the server"):
             "statefile \(place): \(step): the server rejects this host's credentials; the export probably demands "
-                + "Kerberos, which nfs:// does not offer; export the folder with 'sec=sys'"
+                + "Kerberos, which nfs:// does not offer; export the directory with 'sec=sys'"
         case .disconnected(let place, let step, let words):
             "statefile \(place): \(step): the connection failed (\(words))" + NFSError.fate(step)
                 + "; check that the NFS server runs and that no firewall blocks it"
@@ -100,13 +100,13 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
             "statefile \(place): over IPv6 the portmapper is not asked; give nfsport= and mountport= (often 2049 and "
                 + "20048)"
         case .mountRefused(let place, let status):
-            "statefile \(place): the server refuses to mount \(place.path) (\(status)): the folder is not there, or "
+            "statefile \(place): the server refuses to mount \(place.path) (\(status)): the directory is not there, or "
                 + "not exported to this host's address; check with 'showmount -e \(place.server)'"
         case .refused(let place, let step, let status):
             "statefile \(place): \(step): the server answers \(status); \(status.nextStep)"
         case .notStable(let place, let step):
             "statefile \(place): \(step): the server acknowledged the write but has it in memory only; "
-                + "export the folder with 'sync'"
+                + "export the directory with 'sync'"
         case .shortRead(let place, let step, let offset, let expected, let got):
             "statefile \(place): \(step) at \(offset) gave \(got) of \(expected) bytes: it became shorter; "
                 + "restore nothing while daemons run; run 'holdfast pool create --force'"
@@ -117,13 +117,15 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
             "statefile \(place): \(name) was removed or replaced while it was open; it will be reopened; "
                 + "a statefile must never be moved, copied or restored while daemons run"
         case .restless(let place, let name):
-            "statefile \(place): the folder \(name) changed each time it was read; it is read again; if that persists"
+            "statefile \(place): the directory \(name) changed each time it was read; it is read again;"
+                + " if that persists"
                 + " and the server is nfs-ganesha, set Dir_Chunk = 0 in its MDCACHE block and restart it"
         case .tooManyFiles(let place, let name):
-            "statefile \(place): the folder \(name) holds more files than a statefile can have; "
-                + "remove what is not Holdfast's, and give the statefile a folder of its own"
-        case .noOwnFile(let place, let folder):
-            "statefile \(place): this run has no file of its own in \(folder) at the moment, so nothing was written; "
+            "statefile \(place): the directory \(name) holds more files than a statefile can have; "
+                + "remove what is not Holdfast's, and give the statefile a directory of its own"
+        case .noOwnFile(let place, let directory):
+            "statefile \(place): this run has no file of its own in \(directory) at the moment,"
+                + " so nothing was written; "
                 + "it is made at the next access"
         case .closed(let place):
             "statefile \(place): the connection was given up; it will be reopened"

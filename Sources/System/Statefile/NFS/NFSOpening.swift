@@ -2,7 +2,7 @@ import CNFS
 import LinuxPlatform
 import PoolModel
 
-/// Finds the ports, mounts the folder and connects to the NFS service.
+/// Finds the ports, mounts the directory and connects to the NFS service.
 struct NFSOpening {
     let address: NFSAddress
     let deadline: MonotonicInstant
@@ -115,7 +115,7 @@ struct NFSOpening {
         return connection
     }
 
-    /// Asks for the handle of the folder, over a connection of its own.
+    /// Asks for the handle of the directory, over a connection of its own.
     ///
     /// The corresponding C function is `rpc_mount3_mnt_async`.
     private func mount(port: UInt16) throws(NFSError) -> NFSFileHandle {

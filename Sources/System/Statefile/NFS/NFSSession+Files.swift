@@ -30,19 +30,19 @@ struct NFSReadPart {
 
 /// Lookups, reads and writes.
 extension NFSSession {
-    /// Looks names up in a folder, all at once; nil for one that is not there.
+    /// Looks names up in a directory, all at once; nil for one that is not there.
     ///
     /// The corresponding C function is `rpc_nfs3_lookup_async`.
     mutating func lookUp(
         _ names: [String],
-        in folder: NFSFileHandle,
+        in directory: NFSFileHandle,
         deadline: MonotonicInstant
     ) throws(NFSError) -> [NFSFile?] {
         guard !names.isEmpty else { return [] }
         for (index, name) in names.enumerated() {
             let call = unsafe try call(index)
             unsafe try queue(.lookingUp(name)) { context in
-                unsafe NFSSession.withName(name, in: folder) { place in
+                unsafe NFSSession.withName(name, in: directory) { place in
                     var arguments = unsafe LOOKUP3args(what: place)
                     return unsafe rpc_nfs3_lookup_async(
                         context,
@@ -76,10 +76,10 @@ extension NFSSession {
     /// Looks one name up.
     mutating func lookUp(
         _ name: String,
-        in folder: NFSFileHandle,
+        in directory: NFSFileHandle,
         deadline: MonotonicInstant
     ) throws(NFSError) -> NFSFile? {
-        try lookUp([name], in: folder, deadline: deadline)[0]
+        try lookUp([name], in: directory, deadline: deadline)[0]
     }
 
     private static let lookedUp: rpc_cb = { _, status, data, context in
@@ -313,14 +313,14 @@ extension NFSSession {
         }
     }
 
-    /// Lends a name in a folder in libnfs' form.
+    /// Lends a name in a directory in libnfs' form.
     static func withName(
         _ name: String,
-        in folder: NFSFileHandle,
+        in directory: NFSFileHandle,
         _ body: (diropargs3) -> Int32
     ) -> Int32 {
         var text = name.utf8CString
-        return unsafe folder.withNative { handle in
+        return unsafe directory.withNative { handle in
             // The text is NUL-terminated and outlives `body`. libnfs encodes it before its call returns.
             unsafe text.withUnsafeMutableBufferPointer { room in
                 unsafe body(diropargs3(dir: handle, name: room.baseAddress))

@@ -2,7 +2,7 @@ import CNFS
 import LinuxPlatform
 package import PoolModel
 
-/// A mounted folder on an NFS server.
+/// A mounted directory on an NFS server.
 ///
 /// One thread uses it. Every call blocks at most until its deadline. Any answer from the server, even an
 /// error, leaves the session usable. A timeout or connection failure destroys the connection, and every later

@@ -18,9 +18,9 @@ package struct NFSStatus: BitwiseCopyable, Hashable, Sendable, CustomStringConve
     /// NFS3ERR_EXIST.
     package static let exists = NFSStatus(17)
     /// NFS3ERR_NOTDIR.
-    package static let notAFolder = NFSStatus(20)
+    package static let notADirectory = NFSStatus(20)
     /// NFS3ERR_ISDIR.
-    package static let isAFolder = NFSStatus(21)
+    package static let isADirectory = NFSStatus(21)
     /// NFS3ERR_FBIG.
     package static let tooLarge = NFSStatus(27)
     /// NFS3ERR_NOSPC.
@@ -49,8 +49,8 @@ package struct NFSStatus: BitwiseCopyable, Hashable, Sendable, CustomStringConve
         case .inputOutput: "NFS3ERR_IO"
         case .noPermission: "NFS3ERR_ACCES"
         case .exists: "NFS3ERR_EXIST"
-        case .notAFolder: "NFS3ERR_NOTDIR"
-        case .isAFolder: "NFS3ERR_ISDIR"
+        case .notADirectory: "NFS3ERR_NOTDIR"
+        case .isADirectory: "NFS3ERR_ISDIR"
         case .tooLarge: "NFS3ERR_FBIG"
         case .noSpace: "NFS3ERR_NOSPC"
         case .readOnly: "NFS3ERR_ROFS"
@@ -67,16 +67,17 @@ package struct NFSStatus: BitwiseCopyable, Hashable, Sendable, CustomStringConve
     var nextStep: String {
         switch self {
         case .notOwner, .noPermission:
-            "this host has no permission: give the folder to the uid and gid of the URL, or export it with "
+            "this host has no permission: give the directory to the uid and gid of the URL, or export it with "
                 + "'no_root_squash'; an export that demands Kerberos also needs 'sec=sys'"
         case .readOnly: "the export is read-only for this host: export it 'rw'"
-        case .noSpace: "the server's disk is full: make room on it"
-        case .quota: "the quota of the folder's owner is used up: raise it"
+        case .noSpace: "the server's disk is full: free some space on it"
+        case .quota: "the quota of the directory's owner is used up: raise it"
         case .stale, .badHandle:
             "the file was removed, replaced or no longer exported; it will be reopened; if that fails, check "
                 + "the server's exports"
         case .noSuchName: "the statefile is not there: check the path"
-        case .notAFolder, .isAFolder: "a file is where a folder should be, or the reverse: check the path"
+        case .notADirectory, .isADirectory:
+            "a file is where a directory should be, or the reverse: check the path"
         case .tryLater:
             "the server cannot do this yet, as for some 90 s after its start: try again in two minutes; if that "
                 + "lasts, check its log"
@@ -88,7 +89,7 @@ package struct NFSStatus: BitwiseCopyable, Hashable, Sendable, CustomStringConve
     /// Whether the cause is a wrong permission or location rather than a failing medium.
     var isRefusal: Bool {
         switch self {
-        case .notOwner, .noPermission, .readOnly, .noSuchName, .notAFolder, .isAFolder: true
+        case .notOwner, .noPermission, .readOnly, .noSuchName, .notADirectory, .isADirectory: true
         default: false
         }
     }
@@ -98,8 +99,8 @@ package struct NFSStatus: BitwiseCopyable, Hashable, Sendable, CustomStringConve
     /// The server detects the other errors before it writes anything.
     var mayBePartial: Bool {
         switch self {
-        case .notOwner, .noPermission, .readOnly, .stale, .badHandle, .noSuchName, .exists, .notAFolder,
-            .isAFolder, .tryLater:
+        case .notOwner, .noPermission, .readOnly, .stale, .badHandle, .noSuchName, .exists, .notADirectory,
+            .isADirectory, .tryLater:
             false
         default: true
         }

@@ -2,7 +2,7 @@ import CNFS
 
 /// The file attributes that accompany a server's answer.
 struct NFSAttributes: BitwiseCopyable {
-    /// The kind, `ftype3`: 1 a regular file, 2 a folder.
+    /// The kind, `ftype3`: 1 a regular file, 2 a directory.
     var kind: UInt32 = 0
     /// The number of links; 0 if the file was removed but its handle still works.
     var linkCount: UInt32 = 0
@@ -10,7 +10,7 @@ struct NFSAttributes: BitwiseCopyable {
     var byteCount: UInt64 = 0
 
     var isRegular: Bool { kind == NF3REG.rawValue }
-    var isFolder: Bool { kind == NF3DIR.rawValue }
+    var isDirectory: Bool { kind == NF3DIR.rawValue }
 
     init?(_ found: post_op_attr) {
         guard found.attributes_follow != 0 else { return nil }
@@ -53,8 +53,8 @@ final class RPCCall {
     var port: UInt32 = 0
     /// The rights that ACCESS granted.
     var rights: UInt32 = 0
-    /// One page of a folder.
-    var page = NFSFolderPage()
+    /// One page of a directory.
+    var page = NFSDirectoryPage()
     /// Where a read goes; nil if nothing is read.
     private var destination: UnsafeMutableRawPointer?
     private var capacity = 0
@@ -119,8 +119,8 @@ final class RPCCall {
     }
 }
 
-/// One page of a folder, as READDIR gives it.
-struct NFSFolderPage {
+/// One page of a directory, as READDIR gives it.
+struct NFSDirectoryPage {
     var names: [String] = []
     var cookie: UInt64 = 0
     var verifier: UInt64 = 0

@@ -39,7 +39,7 @@ struct RunFileName: Hashable, Comparable, Sendable, CustomStringConvertible {
     }
 }
 
-/// Which run files a folder holds, as one listing shows it.
+/// Which run files a directory holds, as one listing shows it.
 struct RunFileListing: Equatable, Sendable {
     /// The run files, in ascending order.
     let files: [RunFileName]

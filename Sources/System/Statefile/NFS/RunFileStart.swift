@@ -7,8 +7,8 @@ protocol RunFileContent: Equatable, Sendable {
 /// Creates the file that only one daemon run writes ([VIEW-3] on NFS; protocol.md, section 10).
 ///
 /// A server may execute an abandoned write after an unbounded delay. Such a write must not reach data that
-/// this life relies on. Each run therefore writes to its own file, and readers use the file with the highest
-/// run number. These steps switch to the new file without losing a record:
+/// this incarnation relies on. Each run therefore writes to its own file, and readers use the file with the
+/// highest run number. These steps switch to the new file without losing a record:
 ///
 /// 1. Read all of this host's files.
 /// 2. Write the newest record, unchanged, to a temporary file with a stable write.
@@ -19,17 +19,17 @@ protocol RunFileContent: Equatable, Sendable {
 /// 5. Remove the older files, the newest of them last.
 /// 6. Only now may the run write.
 ///
-/// A plain copy lacks step 4. Let A be a former life of the host, B this life and C a reader. B reads (1),
-/// A's late write lands, C reads it and acts on it, and B renames (3). Without step 4, the record that C
-/// acted on is lost.
+/// A plain copy lacks step 4. Let A be a former incarnation of the host, B this incarnation and C a reader. B
+/// reads (1), A's late write lands, C reads it and acts on it, and B renames (3). Without step 4, the record
+/// that C acted on is lost.
 ///
 /// Records keep their original sequence. Suppose that step 2 gave the copy a higher one. After a crash
 /// between steps 3 and 4, the next start would prefer the copy to the late record that C acted on. Step 5
 /// precedes step 6 because a late write to an older file could carry a sequence that this run also uses. See
 /// decision 0012.
 ///
-/// Temporary files of former lives are removed before a run number is chosen. A late rename then finds no
-/// source. It cannot replace this run's file, even if the host has lost its record of the last run number.
+/// Temporary files of former incarnations are removed before a run number is chosen. A late rename then finds
+/// no source. It cannot replace this run's file, even if the host has lost its record of the last run number.
 ///
 /// This is a pure decider: `next` takes the answer to the last order and returns the next order. After an
 /// error the start is abandoned, and another begins with a new run number. That is equivalent to a crash at
@@ -37,7 +37,7 @@ protocol RunFileContent: Equatable, Sendable {
 struct RunFileStart<Content: RunFileContent>: Sendable {
     /// An action to complete before the next call to `next`, on the server unless stated otherwise.
     enum Order: Equatable, Sendable {
-        /// List the folder.
+        /// List the directory.
         case list
         /// Remove a temporary file.
         case sweep(String)
@@ -63,7 +63,7 @@ struct RunFileStart<Content: RunFileContent>: Sendable {
     enum Answer: Sendable {
         /// The order is done; also passed to get the first order.
         case done
-        /// The names in the folder.
+        /// The names in the directory.
         case names([String])
         /// The content of a file; nil if the file is gone or has no valid content.
         case content(Content?)

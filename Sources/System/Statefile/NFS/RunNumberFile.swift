@@ -11,7 +11,7 @@ struct RunNumberFile: Sendable {
     init(directory: String, part: RunPart) {
         file = OwnFile(
             directory: directory,
-            name: "nfs-run-\(part.folderName)",
+            name: "nfs-run-\(part.directoryName)",
             kind: "holdfast-nfs-run 1",
             keepsSpare: true
         )
@@ -19,7 +19,7 @@ struct RunNumberFile: Sendable {
 
     /// The last number written; 0 if it is missing or unreadable.
     ///
-    /// The server's folder alone then determines the number, after old temporary files are removed
+    /// The server's directory alone then determines the number, after old temporary files are removed
     /// (`RunFileStart`).
     func read() -> UInt64 {
         guard let pairs = try? file.read() else { return 0 }

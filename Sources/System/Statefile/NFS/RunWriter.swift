@@ -76,13 +76,13 @@ struct RunWriter: Sendable {
 
     /// Checks that this run's file still exists under its name, and abandons it if not.
     mutating func confirm(
-        in folder: RunFolder,
+        in directory: RunDirectory,
         over session: inout NFSSession,
         deadline: MonotonicInstant
     ) throws(NFSError) {
         guard let own else { return }
-        let found = try session.lookUp(own.name.description, in: folder.handle, deadline: deadline)
-        if found?.handle != own.handle { giveUp("\(folder.path(own.name.description)) is gone") }
+        let found = try session.lookUp(own.name.description, in: directory.handle, deadline: deadline)
+        if found?.handle != own.handle { giveUp("\(directory.path(own.name.description)) is gone") }
     }
 
     /// Starts or continues creating a run file, following `RunFileStart`.
@@ -91,7 +91,7 @@ struct RunWriter: Sendable {
     /// over several rounds. Afterwards `own` is the file, or `obstacle` says why there is none. Throws if the
     /// session has ended.
     mutating func start(
-        in folder: RunFolder,
+        in directory: RunDirectory,
         header: StatefileHeader,
         over session: inout NFSSession,
         deadline: MonotonicInstant
@@ -111,7 +111,7 @@ struct RunWriter: Sendable {
             while own == nil {
                 let order = current.decider.next(current.answer)
                 current.answer = .done
-                let goesOn = try carryOut(order, &current, in: folder, over: &session, deadline: deadline)
+                let goesOn = try carryOut(order, &current, in: directory, over: &session, deadline: deadline)
                 guard goesOn else { return }
                 if BootClock().now() >= pausesAt {
                     obstacle = "it is being made"
@@ -148,29 +148,29 @@ struct RunWriter: Sendable {
     private mutating func carryOut(
         _ order: RunFileStart<RunArea>.Order,
         _ current: inout Progress,
-        in folder: RunFolder,
+        in directory: RunDirectory,
         over session: inout NFSSession,
         deadline: MonotonicInstant
     ) throws(NFSError) -> Bool {
         switch order {
         case .list:
-            let names = try session.list(folder.handle, name: folder.name, deadline: deadline)
+            let names = try session.list(directory.handle, name: directory.name, deadline: deadline)
             current.answer = .names(names)
         case .sweep(let name):
-            try session.remove(name, in: folder.handle, deadline: deadline)
+            try session.remove(name, in: directory.handle, deadline: deadline)
         case .keepRun(let run):
             numbers.keep(run)
         case .read(let file):
-            current.answer = .content(try folder.read(file, over: &session, deadline: deadline))
+            current.answer = .content(try directory.read(file, over: &session, deadline: deadline))
         case .make(let name, let area):
-            let handle = try folder.make(name, holding: area, over: &session, deadline: deadline)
+            let handle = try directory.make(name, holding: area, over: &session, deadline: deadline)
             current.made = Made(handle: handle, area: area)
         case .rename(let name, let file):
-            try session.rename(name, to: file.description, in: folder.handle, deadline: deadline)
+            try session.rename(name, to: file.description, in: directory.handle, deadline: deadline)
         case .merge(let area):
             let file = current.decider.own.description
             guard let made = current.made else { preconditionFailure("what is merged was made before") }
-            try folder.write(
+            try directory.write(
                 area,
                 besides: made.area,
                 to: made.handle,
@@ -179,14 +179,14 @@ struct RunWriter: Sendable {
                 deadline: deadline
             )
         case .remove(let file):
-            try session.remove(file.description, in: folder.handle, deadline: deadline)
+            try session.remove(file.description, in: directory.handle, deadline: deadline)
         case .begin:
             guard let made = current.made else { preconditionFailure("a run that begins has a file") }
             own = Own(name: current.decider.own, handle: made.handle, row: current.row)
             return false
         case .giveUp:
             obstacle =
-                "no file of row \(current.row) in \(folder.name) holds a whole record:"
+                "no file of row \(current.row) in \(directory.name) holds a whole record:"
                 + " run 'holdfast pool create --force'"
             return false
         }

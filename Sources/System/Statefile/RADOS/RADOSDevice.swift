@@ -122,7 +122,7 @@ package struct RADOSDevice: FlatStatefileDevice, ~Copyable {
                 (takeOver, hasLostWrite, pathOfFormerWrites) = (.done, false, nil)
             }
         } catch {
-            // Slots need no quarantine, so rounds go on while the monitors fail or refuse.
+            // Slots need no late-write wait, so rounds go on while the monitors fail or refuse.
             if client.isSpent || client.pending != nil { throw error }
             obstacle = error.description
         }

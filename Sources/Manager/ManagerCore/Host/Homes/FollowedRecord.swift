@@ -2,6 +2,13 @@ import ManagerAPI
 import PoolModel
 
 /// The pool record as the next master would make it from the hosts' reports ([OWN-1]).
+///
+/// With it, a host acts on edits and moves by hand that no master has applied yet, for example while high
+/// availability is off. `HomeController` makes a new one on the manager's main thread whenever the record or
+/// a report has changed. `StartGuard`, `Protector` and `GuestController` read it.
+///
+/// It is immutable, and is never written to the statefile. It keeps the version of the record that it was
+/// made from.
 final class FollowedRecord {
     /// The record with the hosts' `HomeChange`s applied.
     ///
@@ -48,6 +55,7 @@ final class FollowedRecord {
             transaction.syncDefinitions()
             record = transaction.record
         }
+        precondition(record.version == base.version, "only a master makes a new version")
         vms = Dictionary(record.vms.map { ($0.uuid, $0) }) { first, _ in first }
         ownVMs = Set(vms.filter { $0.value.ownership.home?.host == own }.keys)
         let keys = DiskKeys(reports: reports)

@@ -2,6 +2,13 @@ import ManagerAPI
 import PoolModel
 
 /// Decides which definitions this host's hypervisor keeps ([OWN-4]).
+///
+/// `HomeController` owns this decider, and steps it with a `Scene` on the manager's main thread. It does no
+/// I/O: it returns chores, and returns them again until a later scene shows their result. Only `store`
+/// outlives a restart of the manager.
+///
+/// A stored definition counts as current only if it was made for the token of the VM's present `Home`. Time
+/// alone never releases or moves a VM; that takes the reports of the other hosts.
 struct HomeDecider {
     /// What is known at one moment.
     struct Scene {

@@ -72,7 +72,7 @@ extension PoolBackup: CheckedRequest {
         let bytes = budget.size(of: vms.map(\.definition))
         guard bytes > budget.newVMBytes else { return }
         let reason = "its definitions need \(bytes) bytes, and the pool record holds \(budget.newVMBytes)"
-        throw .failed(name: "import", reason: "\(reason); import fewer VMs, or \(RecordRoom.remedy)")
+        throw .failed(name: "import", reason: "\(reason); import fewer VMs, or \(RecordCapacity.remedy)")
     }
 }
 

@@ -10,7 +10,7 @@ extension LoopPart {
                 "vm": vm, "target": "\(name(startOrder.host))", "epoch": "\(startOrder.orderID.epoch)",
                 "reason": startOrder.cause.rawValue,
             ]
-            let proofs = startOrder.proofs.map(\.sentence).joined(separator: "; ")
+            let proofs = startOrder.proofs.map(\.message).joined(separator: "; ")
             if !proofs.isEmpty { fields["certificate"] = proofs }
             let because = proofs.isEmpty ? startOrder.cause.rawValue : proofs
             log.notice(

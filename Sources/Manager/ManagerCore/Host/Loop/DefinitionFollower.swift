@@ -4,6 +4,13 @@ import ManagerAPI
 import PoolModel
 
 /// Reports how guests and stored definitions differ from the pool record, and keeps the local copy.
+///
+/// This part of `ManagerLoop` runs on the loop's thread. In each turn it refreshes the `RecordDigest`, and
+/// the drifts, edits and inspection of this host's `HypervisorReport`. It also reports for the guests of a
+/// host whose own manager cannot.
+///
+/// The master applies those reports, so that a VM restarts with the disks that it had last. The `LocalCopy`
+/// keeps them through a restart of the manager and a loss of the statefile.
 final class DefinitionFollower: LoopPart {
     let shared: LoopState
     private let homes: HomeController
@@ -11,7 +18,7 @@ final class DefinitionFollower: LoopPart {
     /// The start orders for whose guests this host has watched every change.
     private var watchedOrders: Set<StartOrderID> = []
     /// What the previous run has seen of the guests of hosts that could not report.
-    private var inheritedStandIns: [HypervisorReport.Drift] = []
+    private var inheritedPeerDrifts: [HypervisorReport.Drift] = []
     /// The `checkedFrom` that this host works on, and since when.
     private(set) var checking: (version: RecordVersion, since: MonotonicInstant)?
     /// The `newsCount` at which the driver was last told the processors of other hosts' guests.
@@ -42,7 +49,7 @@ final class DefinitionFollower: LoopPart {
         if !homes.isResting { (hypervisor.edits, drifts) = changes(from: record) }
         // Compare again next turn if the driver's list has become too old during this turn.
         if driver.revision == nil { homes.endRest() }
-        hypervisor.drifts = drifts + withInherited(standIn(), record)
+        hypervisor.drifts = drifts + withInherited(driftsOfPeers(), record)
         if checking == nil, hypervisor.checked < digest.checkedFrom { checking = (digest.checkedFrom, now) }
         if let (version, since) = checking, driver.hasListed(since: since),
             driver.hasInspectedAll || now - since > DefinitionFollower.inspectionLimit
@@ -124,7 +131,7 @@ final class DefinitionFollower: LoopPart {
 
     /// Watches the hypervisors of the hosts from `wards`, and reports on their guests in place of their
     /// managers.
-    private func standIn() -> [HypervisorReport.Drift] {
+    private func driftsOfPeers() -> [HypervisorReport.Drift] {
         guard let core else { return [] }
         let late = core.lateHosts
         // While the record, the reports and the liveset stay the same, only a late host changes the answer.
@@ -188,7 +195,7 @@ final class DefinitionFollower: LoopPart {
         view.hosts = copy.hosts
         hypervisor.drifts = copy.drifts
         hypervisor.edits = copy.edits
-        inheritedStandIns = copy.drifts.filter { $0.ownersBeat != nil }
+        inheritedPeerDrifts = copy.drifts.filter { $0.ownersBeat != nil }
         watchedOrders = Set(
             copy.record.vms.flatMap { $0.startOrders + [$0.preconditions.unreportedOrder].compactMap(\.self) }
                 .map(
@@ -226,7 +233,7 @@ final class DefinitionFollower: LoopPart {
     private func withInherited(_ fresh: [HypervisorReport.Drift], _ record: PoolRecord) -> [HypervisorReport
         .Drift]
     {
-        inheritedStandIns.removeAll { drift in
+        inheritedPeerDrifts.removeAll { drift in
             guard !fresh.contains(where: { $0.orderID == drift.orderID }),
                 let order = record.vms.lazy.compactMap(\.startOrders.first).first(where: {
                     $0.orderID == drift.orderID
@@ -234,7 +241,7 @@ final class DefinitionFollower: LoopPart {
             else { return true }
             return core?.payloads[order.host].map { $0.report.beat > drift.ownersBeat ?? 0 } ?? false
         }
-        return fresh + inheritedStandIns
+        return fresh + inheritedPeerDrifts
     }
 
     /// The report about a run that the driver does not know, because it has ended or is not listed yet.

@@ -4,6 +4,14 @@ import ManagerAPI
 import PoolModel
 
 /// Starts, stops, migrates and supervises this host's guests, as its orders say.
+///
+/// This part of `ManagerLoop` runs on the loop's thread. `OrderFollower` decides what the orders ask for, and
+/// `GuestSupervisor` what to do about a guest that does not work. This class carries both out through the
+/// driver, and hands the results back.
+///
+/// Before each start it asks `StartGuard`, and tells the daemon that a guest may run. Only then does it ask
+/// for the permit ([ACT-1]). Its timers belong to start orders and end with them; after a restart of the
+/// manager they begin again.
 final class GuestController: LoopPart {
     let shared: LoopState
     private let homes: HomeController
@@ -84,7 +92,7 @@ final class GuestController: LoopPart {
 
     /// Which guests may be in the guests' cgroup, or appear there; an unknown one counts as the pool's.
     var presence: GuestReporter.Presence {
-        guard startGuard.handStarts.isEmpty, homes.report.claims == nil, !view.hasStandIn else {
+        guard startGuard.handStarts.isEmpty, homes.report.claims == nil, !view.hasTestVM else {
             return .pool
         }
         let guests = driver.guests()
@@ -159,7 +167,8 @@ final class GuestController: LoopPart {
         }
     }
 
-    /// Before the record is open nothing starts, but a host that fences or has a new life stops its guests.
+    /// Before the record is open nothing starts, but a host that fences or has a new incarnation stops its
+    /// guests.
     private func earlyActions(_ running: [ListedGuest]) -> [GuestAction] {
         guard let liveset = view.liveset else { return [] }
         var agent = OrderFollower(host: liveset.own, boot: settings.boot, previous: nil)
@@ -321,7 +330,7 @@ final class GuestController: LoopPart {
     private static let leavingInterval = TimeSpan.seconds(5)
 
     private func leave(_ by: String) {
-        guard host.now() >= nextLeaving, !view.hasStandIn else { return }
+        guard host.now() >= nextLeaving, !view.hasTestVM else { return }
         nextLeaving = host.now() + GuestController.leavingInterval
         // The daemon leaves only when it knows that no guest runs here.
         reporter.report(.none)
@@ -483,7 +492,7 @@ final class GuestController: LoopPart {
 
     /// Empties and resets this host if it cannot prove that a guest's writes are over ([WRITE-2]).
     func watchWrites(_ guests: [Guest], _ now: MonotonicInstant) {
-        reporter.routes = guests.reduce(into: WriteRoutes()) { $0.formUnion($1.routes) }
+        reporter.update(routes: guests.reduce(into: WriteRoutes()) { $0.formUnion($1.routes) })
         guard let liveset = view.liveset else { return }
         // The report on the statefile proves that a guest is gone. Without it only a fence does.
         let written = core?.payloads[liveset.own]?.report

@@ -18,10 +18,10 @@ final class GuestReporter: LoopPart {
     private(set) var reported: Presence?
     private var reportedAt = MonotonicInstant.distantPast
     /// Where guests write; the daemon needs this for a tombstone, so it is told in the same turn ([WRITE-3]).
-    var routes = WriteRoutes() { didSet { if routes != oldValue { reported = nil } } }
+    private var routes = WriteRoutes() { didSet { if routes != oldValue { reported = nil } } }
 
     /// As in `GuestsCommand`.
-    var spared: [Int] = [] { didSet { if spared != oldValue { reported = nil } } }
+    private var spared: [Int] = [] { didSet { if spared != oldValue { reported = nil } } }
     /// Whether the pool's VMs that run or start here pass the gate; nil while the record is unknown.
     private var passage: GatePassage? { didSet { if passage != oldValue { reported = nil } } }
     /// By UUID or name: the VMs that were to run here lately.
@@ -69,6 +69,9 @@ final class GuestReporter: LoopPart {
             host.gatePassages(of: places.union(digest.needs.storages.map { volumes[$0]?.target ?? $0 }))
         }
     }
+
+    func update(routes: WriteRoutes) { self.routes = routes }
+    func update(spared: [Int]) { self.spared = spared }
 
     /// The daemon may have restarted, so it is told again.
     func repeatReport() { reported = nil }

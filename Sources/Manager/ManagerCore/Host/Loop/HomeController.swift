@@ -3,6 +3,14 @@ import ManagerAPI
 import PoolModel
 
 /// Keeps this host the home of its VMs, and follows each claim to its end ([OWN-1]).
+///
+/// This part of `ManagerLoop` runs on the loop's thread. It makes the `FollowedRecord`, asks `HomeDecider`
+/// what to do, and has the driver do it. It alone writes this host's `HomeReport`. `StartGuard` and
+/// `Protector` hand it their claims and changes.
+///
+/// A claim is on the statefile before the start that it announces, and stays until a list of the hypervisor
+/// shows what became of that start. The `HomeStore` is part of the local copy, so claims outlive a restart of
+/// the manager.
 final class HomeController: LoopPart {
     let shared: LoopState
     private let reader: RecordReader
@@ -236,7 +244,7 @@ final class HomeController: LoopPart {
         copy: Ownership.Copy, disks: [String]
     )? {
         guard let recorded = followed.record.definitions[vm.definitionHash] else { return nil }
-        var query = DefinitionQuery(uuid: vm.uuid, former: recorded, isHome: true, isWantedOn: true)
+        var query = DefinitionQuery(uuid: vm.uuid, former: recorded, isHome: true, isDesiredOn: true)
         query.keepsHistory = true
         guard let copy = driver.definition(query) else { return nil }
         // A definition with a disk that the guest has left is older than the recorded one.
@@ -412,7 +420,7 @@ final class HomeController: LoopPart {
             uuid: vm.uuid,
             former: text ?? recorded,
             isHome: isSettled(vm),
-            isWantedOn: vm.desired.isOn
+            isDesiredOn: vm.desired.isOn
         )
         query.keepsHistory = decider.store.lacksHistory.contains(vm.uuid)
         var live = driver.definition(query)
@@ -702,7 +710,7 @@ final class HomeController: LoopPart {
                 uuid: vm.uuid,
                 former: recorded,
                 isHome: keepsCopy,
-                isWantedOn: vm.desired.isOn
+                isDesiredOn: vm.desired.isOn
             )
             query.keepsHistory = true
             guard let live = driver.definition(query) else { return false }
@@ -747,7 +755,7 @@ extension TrackedVM {
         self.init(
             uuid: vm.uuid,
             definition: text,
-            isWantedOn: vm.desired.isOn,
+            isDesiredOn: vm.desired.isOn,
             firmware: record.firmwarePlan(of: vm)
         )
         (name, definitionHash) = (vm.name, vm.definitionHash)
@@ -771,9 +779,10 @@ extension RunningGuest {
 }
 
 extension LivesetSnapshot {
-    /// This host's present life is in no view that it knows, so no death certificate will cover its guests.
+    /// This host's present incarnation is in no view that it knows, so no death certificate will cover its
+    /// guests.
     fileprivate var isOutside: Bool {
-        phase == .left || phase == .heldOut
+        phase == .left || phase == .quarantined
             || [.empty, .joining].contains(phase) && members[own] != ownNumber
     }
 }

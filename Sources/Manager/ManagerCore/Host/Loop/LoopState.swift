@@ -3,6 +3,12 @@ import ManagerAPI
 import PoolModel
 
 /// What all parts of the manager's loop share: its ports, and what it knows of the pool.
+///
+/// `ManagerLoop` makes one for the life of the process, and only its thread uses it.
+///
+/// Any part may read all of it. Each field of `view`, `digest` and `hypervisor` is written by one part only,
+/// which a test enforces; `ManagerLoop` fills in the rest, and clears them when the statefile was formatted
+/// again. Parts tell `core` what has happened through its methods, and each has its own key in `errors`.
 final class LoopState {
     let settings: ManagerLoop.Settings
     let daemon: any DaemonPort

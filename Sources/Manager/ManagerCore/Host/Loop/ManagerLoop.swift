@@ -4,7 +4,13 @@ package import PoolModel
 
 /// The manager's loop: asks the daemon, reads and writes the record, drives the guests, decides as master.
 ///
-/// One ordinary thread owns the loop, the driver and the core, so a start and a report never overlap.
+/// One ordinary thread owns the loop, the driver and the core, so a start and a report never overlap. The
+/// loop lives as long as the process: call `begin` once, and then `turn` at the instant that it returns, or
+/// when a port wakes it. All I/O goes through ports, so the simulator runs this same code.
+///
+/// A turn calls each `LoopPart` in a fixed order. The ends of guests are collected before any start, and the
+/// report is made after the starts, so it lists each guest that may run. Other threads see only the
+/// `ManagerView` that ends the turn. Whatever may block for long is in `ServiceLoop`.
 package final class ManagerLoop: LoopPart {
     package struct Settings: Sendable {
         /// This host's name in the host table.
@@ -36,7 +42,7 @@ package final class ManagerLoop: LoopPart {
     private let standby: StandbyReporter
     private let stalls: StallMonitor
     private let controller: GuestController
-    private let trials: TrialDirector
+    private let testFailovers: TestFailoverDirector
     private let mover: DiskMover
     private let intake: RequestIntake
     /// The generation of the statefile whose areas are open; nil before.
@@ -97,7 +103,12 @@ package final class ManagerLoop: LoopPart {
             reporter: reporter,
             stalls: stalls
         )
-        trials = TrialDirector(shared, startGuard: startGuard, follower: follower, reporter: reporter)
+        testFailovers = TestFailoverDirector(
+            shared,
+            startGuard: startGuard,
+            follower: follower,
+            reporter: reporter
+        )
         mover = DiskMover(shared, mirrors: mirrors, reporter: reporter)
         intake = RequestIntake(shared, startGuard: startGuard)
         shared.errors[.recordOpening] =
@@ -109,7 +120,7 @@ package final class ManagerLoop: LoopPart {
     ///
     /// Call it once, before the first turn.
     package func begin() throws(HypervisorError) {
-        for sentence in try driver.findGuests() { log.notice("\(sentence)") }
+        for message in try driver.findGuests() { log.notice("\(message)") }
         log.info("\(driver.summary)")
     }
 
@@ -136,7 +147,7 @@ package final class ManagerLoop: LoopPart {
         standby.report(isResting: homes.isResting, now)
         controller.forgetEndedOrders()
         startGuard.answerHandStarts(now)
-        trials.runTrials(now)
+        testFailovers.runTestFailovers(now)
         follower.keepCopy()
         var missing = missingStorages()
         var guests = driver.guests()
@@ -156,7 +167,7 @@ package final class ManagerLoop: LoopPart {
             silent: core?.silentHosts,
             results: core?.orders.results,
             facts: facts(services.facts, missing),
-            answers: services.answers + (protector.answers + trials.answers).sorted { $0.id < $1.id },
+            answers: services.answers + (protector.answers + testFailovers.answers).sorted { $0.id < $1.id },
             hypervisor: hypervisor,
             errors: errors
         )
@@ -180,7 +191,7 @@ package final class ManagerLoop: LoopPart {
     private var waits: IdleMonitor.Waits {
         IdleMonitor.Waits(
             onHost: controller.hadActions || !startGuard.handStarts.isEmpty || !homes.isIdle
-                || !protector.isIdle || !trials.isIdle || !mover.isIdle || !mirrors.isIdle
+                || !protector.isIdle || !testFailovers.isIdle || !mover.isIdle || !mirrors.isIdle
                 || core?.requests.isEmpty == false,
             forVMs: !digest.isSettled,
             forDecision: core?.hasDecided != true,
@@ -241,7 +252,7 @@ package final class ManagerLoop: LoopPart {
     ///
     /// Until the daemon has a number, another machine with this host's name may be using the area ([INC-2]).
     package var ownsRecordArea: Bool {
-        (view.liveset?.ownNumber ?? 0) != 0 || settings.mutation.areaOfAnotherLife
+        (view.liveset?.ownNumber ?? 0) != 0 || settings.mutation.areaOfAnotherIncarnation
     }
 
     // MARK: Storage

@@ -103,7 +103,8 @@ final class MirrorController: LoopPart {
             record.mirrors != nil || !memories.isEmpty
         else { return }
         if host.now() - sparedAt >= .seconds(2) || record.mirrors == nil {
-            (reporter.spared, sparedAt) = (view.transaction(record, budget: nil).sparedHosts, host.now())
+            reporter.update(spared: view.transaction(record, budget: nil).sparedHosts)
+            sparedAt = host.now()
         }
         let own = digest.mirrors.filter { $0.mirror.hosts.contains(settings.host) }
         for (mirror, _) in own { consumeOutcome(of: mirror.path, drbd) }

@@ -12,6 +12,12 @@ private struct HomeTask {
 }
 
 /// Carries out `vm protect` and `vm release` for this host's VMs ([OWN-1]).
+///
+/// This part of `ManagerLoop` runs on the loop's thread, and also serves `protect-new-vms`. It keeps one task
+/// for each request, until the asking host has seen the answer.
+///
+/// It never writes the pool record. It checks the domain, and has `HomeController` report a `HomeChange`,
+/// which every host counts at once. So both commands work without a master, and neither stops a guest.
 final class Protector: LoopPart {
     let shared: LoopState
     private let homes: HomeController
@@ -96,7 +102,7 @@ final class Protector: LoopPart {
     }
 
     private func live(_ uuid: String) -> LiveDefinition? {
-        driver.definition(DefinitionQuery(uuid: uuid, former: "", isHome: true, isWantedOn: true))
+        driver.definition(DefinitionQuery(uuid: uuid, former: "", isHome: true, isDesiredOn: true))
     }
 
     private func isDescribed(_ uuid: String) -> Bool {
@@ -177,7 +183,7 @@ final class Protector: LoopPart {
             guard homes.followed?.record.mirrors(of: vm).isEmpty == true else {
                 refusals.append(
                     "'\(vm.name)' is not released, because only the pool opens its mirrored disk;"
-                        + " move that away first, with 'holdfast vm move-disk \(vm.name) --to FOLDER --local'"
+                        + " move that away first, with 'holdfast vm move-disk \(vm.name) --to DIRECTORY --local'"
                 )
                 continue
             }

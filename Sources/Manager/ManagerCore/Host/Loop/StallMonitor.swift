@@ -28,7 +28,7 @@ final class StallMonitor: LoopPart {
         if exchange(&keptVersion, with: digest.version) != digest.version {
             stalls.keep(
                 Set(digest.own.map(\.order.orderID)),
-                taken: record.ledger.takenStalls?[core.orders.host] ?? 0
+                taken: record.history.takenStalls?[core.orders.host] ?? 0
             )
         }
         if view.liveset?.isFencing == true { fencedOrders = Set(digest.own.map(\.order.orderID)) }

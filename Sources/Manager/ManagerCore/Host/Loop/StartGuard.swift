@@ -36,6 +36,14 @@ struct HandStart {
 }
 
 /// Checks `Ownership.refusal` before any emulator begins on a disk of the pool ([OWN-2]).
+///
+/// This part of `ManagerLoop` runs on the loop's thread. It answers libvirt's hook about each start by hand,
+/// and `GuestController` about each order. A `HandStart` lasts from the hook's question until the answer, or
+/// until the hook gives up.
+///
+/// A start by hand first puts a claim on the statefile, through `HomeController`, and then reads all areas.
+/// So of two hosts that start one VM, at least one sees the other. The guard never waits for libvirt, which
+/// is itself waiting for the hook.
 final class StartGuard: LoopPart {
     let shared: LoopState
     private let homes: HomeController
@@ -250,7 +258,7 @@ final class StartGuard: LoopPart {
             let clash = shared[vm.uuid].map {
                 "'\(claim.name)' uses the disk \($0) of '\(vm.name)', and two users would destroy it; "
             }
-            let text = (clash ?? "") + refusal.sentence(about: vm, on: settings.host, name)
+            let text = (clash ?? "") + refusal.message(about: vm, on: settings.host, name)
             return refusal.mayPass ? .wait(text) : .refuse(text)
         }
         return nil
@@ -342,7 +350,7 @@ final class StartGuard: LoopPart {
         case .inUse(let use) where use.kind != .guest && use.kind != .order:
             return .preparing(name: vm.name, reason: "it \(use.words(name))")
         case let refusal? where isRecorded:
-            return .failed(name: vm.name, reason: refusal.sentence(about: vm, on: settings.host, name))
+            return .failed(name: vm.name, reason: refusal.message(about: vm, on: settings.host, name))
         case _?: return .preparing(name: vm.name, reason: "it makes sure that nobody else starts it")
         }
     }

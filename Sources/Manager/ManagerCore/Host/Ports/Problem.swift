@@ -11,7 +11,7 @@ package struct Problem: Equatable, Sendable {
     package var level: AlertLevel
     /// A few words for a subject line.
     package var title: String
-    package var sentence: String
+    package var message: String
     /// What to do; empty if the sentence says it.
     package var remedy = ""
     /// When the incident learnt of the problem, in seconds since 1970.
@@ -25,14 +25,14 @@ package struct Problem: Equatable, Sendable {
         subject: String,
         level: AlertLevel,
         title: String,
-        sentence: String
+        message: String
     ) {
         self.kind = kind
         self.alertName = alertName
         self.subject = subject
         self.level = level
         self.title = title
-        self.sentence = sentence
+        self.message = message
     }
 
     var key: String { kind + " " + subject }

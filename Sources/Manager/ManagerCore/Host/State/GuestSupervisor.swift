@@ -15,7 +15,7 @@ struct GuestSupervisor {
         var hasStatefile = true
         /// A disk of the guest that this host has lost.
         var lostDisk: String?
-        /// Another host has the guest's disks, and room for it.
+        /// Another host has the guest's disks, and capacity for it.
         var hasRefuge = false
         /// The pool's `on-guest-storage-loss`.
         var storageLossSeconds: Int?
@@ -241,7 +241,7 @@ extension GuestSupervisor.Observation {
         case .diskError where job == .backup && lostDisk == nil:
             return
                 "is paused by a disk error during a backup, probably because the backup's scratch file is full;"
-                + " make room there, or end the backup with 'virsh domjobabort'"
+                + " free some space there, or end the backup with 'virsh domjobabort'"
         case .diskError:
             return "is paused by a disk error (I/O error or no space)"
                 + (acts ? ", and resumes when the storage is back" : "")

@@ -89,8 +89,8 @@ package struct ManagerState: Sendable {
     private var isBeatDue = false
     /// The last sign of life of the manager's previous run.
     private(set) var formerBeatWallSeconds: Int64?
-    /// The former life to report; its end is nil if it equals `formerBeatWallSeconds`.
-    private let formerLife: ManagerReport.FormerLife?
+    /// The former incarnation to report; its end is nil if it equals `formerBeatWallSeconds`.
+    private let formerIncarnation: ManagerReport.FormerIncarnation?
 
     /// How often a report is written although nothing changed, unless the slot carries the beats.
     package static let beatInterval = TimeSpan.seconds(5)
@@ -126,9 +126,9 @@ package struct ManagerState: Sendable {
         report = orders.report([], totalMiB: 0, requests: [], beat: 0)
         beat = previous?.report.beat ?? 0
         formerBeatWallSeconds = previous?.report.beatWallSeconds
-        formerLife = previous.flatMap {
+        formerIncarnation = previous.flatMap {
             let former = $0.report
-            guard former.boot != boot, former.number != 0 else { return former.formerLife }
+            guard former.boot != boot, former.number != 0 else { return former.formerIncarnation }
             // Date the end by the guests' results: a withdrawn host's manager beats on after they end.
             let endedAt = former.running.isEmpty ? former.results.compactMap(\.wallSeconds).max() : nil
             return .init(number: former.number, endedAt: endedAt)
@@ -271,7 +271,7 @@ package struct ManagerState: Sendable {
         report = orders.report(running, totalMiB: totalMiB, requests: changes, beat: beat)
         report.progress = progress
         report.beatWallSeconds = beatWallSeconds
-        report.formerLife = formerLife.map {
+        report.formerIncarnation = formerIncarnation.map {
             .init(number: $0.number, endedAt: $0.endedAt ?? formerBeatWallSeconds)
         }
         report.facts = facts

@@ -2,7 +2,14 @@ package import DaemonAPI
 package import ManagerAPI
 package import PoolModel
 
-/// What the manager's loop knows at one moment, as a value for the control socket's thread.
+/// What the manager's loop knows at one moment, as a value for other threads.
+///
+/// The loop fills it in during a turn, and publishes a copy at the end. The control socket's thread, the
+/// planner and `ServiceLoop` read the newest copy, so none of them waits for the loop. `ReportBuilder` turns
+/// it into answers.
+///
+/// A copy is consistent, but can be old: `turnedAt`, `readAt` and `daemonAnsweredAt` say how old. No start is
+/// decided from a published copy.
 package struct ManagerView: Sendable {
     package var host: String
     /// Everything that was decided and read; nil before the record areas are open.
@@ -18,8 +25,8 @@ package struct ManagerView: Sendable {
     package var guests: [RunningGuest] = []
     /// By the id of a request of the hook: why its start is not admitted yet.
     package var interimRefusals: [String: String] = [:]
-    /// A trial is under way.
-    package var hasStandIn = false
+    /// A test failover is under way.
+    package var hasTestVM = false
     package var totalMiB = 0
     /// As in `HostCapabilities`.
     package var cpuModels: Set<String>?

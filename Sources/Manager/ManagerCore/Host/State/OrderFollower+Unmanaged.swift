@@ -3,7 +3,7 @@ import PoolModel
 
 /// Unmanaged guests, for which the master creates a start order afterwards.
 extension OrderFollower {
-    /// What the record says of a VM on this host in its present life.
+    /// What the record says of a VM on this host in its present incarnation.
     func startOrder(on vm: VMEntry) -> StartOrder? {
         vm.startOrders.first { ($0.host == host || mutation.orderOfAnotherHost) && $0.number == number }
     }

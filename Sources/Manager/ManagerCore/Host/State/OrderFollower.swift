@@ -52,7 +52,7 @@ package struct OrderFollower: Sendable {
     /// The host's row.
     package let host: Int
     package let boot: String
-    /// The admitted number of this life; 0 before it is admitted.
+    /// The admitted number of this incarnation; 0 before it is admitted.
     package private(set) var number: UInt32 = 0
     /// The newest epoch shown: nothing is started for an earlier one.
     package private(set) var epoch: UInt64 = 0
@@ -90,7 +90,7 @@ package struct OrderFollower: Sendable {
         interruptedSequence = previous.interruptedSequence
         // Keep the confirmations of migrations, even after a boot: a destination may still wait for them.
         results = previous.results.filter { $0.outcome == .migratedOut }
-        // A new boot is a new life, so the old orders and epoch do not apply.
+        // A new boot is a new incarnation, so the old orders and epoch do not apply.
         guard previous.boot == boot else { return }
         number = previous.number
         epoch = previous.epoch
@@ -106,7 +106,7 @@ package struct OrderFollower: Sendable {
         }
         guard snapshot.isMember, let admitted = snapshot.members[host] else { return }
         if admitted > number {
-            // Orders for an earlier life name its number; a later life never carries them out.
+            // Orders for an earlier incarnation name its number; a later incarnation never carries them out.
             number = admitted
         }
         // Never lower the epoch that was shown, even if an answer comes late.
@@ -177,11 +177,12 @@ package struct OrderFollower: Sendable {
         .map { .withdrawStart(vm: $0.guest.id) }
     }
 
-    /// Guests of an earlier life of this host: that life is certified dead, and somebody else may run them.
+    /// Guests of an earlier incarnation of this host: that incarnation is certified dead, and somebody else
+    /// may run them.
     private func leftovers(_ running: [ListedGuest], _ liveset: LivesetSnapshot) -> [GuestAction] {
-        let life = max(number, liveset.ownNumber)
+        let incarnation = max(number, liveset.ownNumber)
         return running.compactMap { listed in
-            guard let started = listed.number, started < life else { return nil }
+            guard let started = listed.number, started < incarnation else { return nil }
             return .kill(
                 vm: listed.guest.id,
                 why: "it was started before this host last dropped out of the pool"
@@ -321,7 +322,7 @@ package struct OrderFollower: Sendable {
         report.interruptedSequence = interruptedSequence
         report.beat = beat
         report.formerFailure = liveset?.failedNumber.map {
-            .init(life: $0, wasFenced: liveset?.wasFenced == true)
+            .init(incarnation: $0, wasFenced: liveset?.wasFenced == true)
         }
         return report
     }

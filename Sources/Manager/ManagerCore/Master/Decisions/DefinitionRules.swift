@@ -30,7 +30,7 @@ enum DefinitionRules {
         let needed = budget.usedBytes(transaction.record, [text])
         guard needed > budget.bytes else { return nil }
         return
-            "the pool record would need \(needed) of \(budget.bytes) bytes; remove VMs, or \(RecordRoom.remedy)"
+            "the pool record would need \(needed) of \(budget.bytes) bytes; remove VMs, or \(RecordCapacity.remedy)"
     }
 
     static func memoryRefusal(_ memoryMiB: Int, _ needs: GuestNeeds?) -> String? {

@@ -165,7 +165,7 @@ extension RecordTransaction {
     private func outcomes(on row: Int) -> [String: String]? {
         guard let since = record.maintenance(of: row)?.wallSeconds else { return nil }
         var outcomes: [String: String] = [:]
-        for line in record.ledger.entries where line.host == row && line.wallSeconds >= since {
+        for line in record.history.entries where line.host == row && line.wallSeconds >= since {
             if line.kind == .stopped { outcomes[line.vm] = "was shut down" }
             if line.kind == .moved, let order = record.vm(line.vm)?.startOrders.first {
                 outcomes[line.vm] = "has migrated to \(name(order.host))"

@@ -6,8 +6,12 @@ import PoolModel
 
 /// The one verdict on whether a VM can run on a host, whatever memory the host has.
 ///
-/// Plans, reports, alerts and the master all ask `obstacle`. `PlacementRules.conflict` adds what other VMs
-/// rule out.
+/// Plans, reports, alerts and the master all ask `obstacle`, so `holdfast why` and a real failover agree.
+/// `PlacementRules.conflict` adds what other VMs rule out, and `FailoverPlanner` the memory.
+///
+/// Each `RecordTransaction` makes one from the hosts' reports, and updates it when the record's rules or
+/// settings change. It has no other state. A check that is unknown is no obstacle: it only ranks the host
+/// lower.
 struct HostFitness {
     private let facts: [HostFacts?]
     /// By row, what a host does not have and another one has.
@@ -28,7 +32,7 @@ struct HostFitness {
     private(set) var rules = PlacementRules()
     private(set) var settings = RecordSettings()
     /// The VMs that are bound to a host and must run together with others, by name.
-    private(set) var boundMates: [String: VMEntry] = [:]
+    private(set) var boundColocatedVMs: [String: VMEntry] = [:]
 
     /// Uses the newest reports, including those of dead hosts, so what only a dead host had counts as
     /// missing.
@@ -108,10 +112,10 @@ struct HostFitness {
             hosts: hosts,
             racks: hosts.map { record.settings.hosts?[$0]?.rack }
         )
-        boundMates = [:]
+        boundColocatedVMs = [:]
         for vm in record.vms
         where vm.agileObstacle != nil && vm.desired.isOn && rules.group(of: vm.name).count > 1 {
-            boundMates[vm.name] = vm
+            boundColocatedVMs[vm.name] = vm
         }
     }
 

@@ -2,13 +2,19 @@ import DaemonAPI
 package import ManagerAPI
 
 /// One change of the pool record, decided by the acting master.
+///
+/// `RestartDecider` adds changes to a `RecordTransaction`, which applies each at once. `PoolRecord.apply`
+/// carries a change out, and writes its line of the history. The manager also logs each change.
+///
+/// Changes are never stored or sent: hosts read the resulting record. Applying one reads no clock and no
+/// report, so the same record and the same change always give the same result.
 package indirect enum RecordChange: Hashable, Sendable {
     /// A host must start a VM.
     case order(vm: String, StartOrder)
     /// A host reported the VM running: the restart is done.
     case running(vm: String, StartOrderID, detail: String)
     /// A start order is over, for this reason; the VM may be started again if it is wanted.
-    case release(vm: String, StartOrderID, OrderRelease, LedgerKind, failures: Int)
+    case release(vm: String, StartOrderID, OrderRelease, HistoryEntryKind, failures: Int)
     /// The record follows the fact that a host runs a VM.
     case found(vm: String, StartOrder)
     /// Somebody started the VM manually: it is on from now on.
@@ -37,17 +43,17 @@ package indirect enum RecordChange: Hashable, Sendable {
     case rename(vm: String, to: String)
     /// A host's change about one of its VMs is carried out or dropped.
     case homeChange(host: Int, HomeChange, isAccepted: Bool)
-    /// An outage has begun or ended; the ledger keeps at most `limit`.
+    /// An outage has begun or ended; the history keeps at most `limit`.
     case outage(VMOutage, limit: Int)
     /// A host has failed, or more is known about its failure.
     case failure(HostFailure, limit: Int)
-    /// The ledger has the stalls of a host up to this number.
+    /// The history has the stalls of a host up to this number.
     case stallsTaken(host: Int, Int64)
     /// The sequence of requests has advanced.
     case sequence(RunningSequence)
     /// A mirror is added or changed, or with nil forgotten.
     case mirror(path: String, DiskMirror?)
-    /// Other fields of a VM's entry change; `text` explains that in the ledger.
+    /// Other fields of a VM's entry change; `text` explains that in the history.
     case amend(VMEntry, text: String?)
 }
 
@@ -71,14 +77,14 @@ extension PoolRecord {
                 $0.desired.since = version
                 $0.desired.isStopForced = false
             }
-            ledger.add(.found, vm: vm, host: nil, text: text, wallSeconds: wallSeconds)
+            history.add(.found, vm: vm, host: nil, text: text, wallSeconds: wallSeconds)
         case .leaveOff(let vm, let text):
             update(vm) {
                 $0.desired.isOn = false
                 $0.desired.since = version
                 $0.migration.request = nil
             }
-            ledger.add(.leftOff, vm: vm, host: nil, text: text, wallSeconds: wallSeconds)
+            history.add(.leftOff, vm: vm, host: nil, text: text, wallSeconds: wallSeconds)
         case .move(let vm, let step):
             apply(step, on: vm, wallSeconds: wallSeconds, name: name)
         case .returned(let host):
@@ -93,12 +99,12 @@ extension PoolRecord {
         case .mirror(let path, let mirror): setMirror(path, mirror)
         case .sequence(let next): advance(to: next, wallSeconds)
         case .outage(let outage, let limit):
-            for old in ledger.add(outage, limit: limit, wallSeconds: wallSeconds) {
+            for old in history.add(outage, limit: limit, wallSeconds: wallSeconds) {
                 update(old.vm) { $0.recordedSince = old.ended?.latest }
             }
-        case .failure(let failure, let limit): ledger.add(failure, limit: limit)
+        case .failure(let failure, let limit): history.add(failure, limit: limit)
         case .stallsTaken(let host, let number):
-            ledger.takenStalls = (ledger.takenStalls ?? [:]).merging([host: number]) { $1 }
+            history.takenStalls = (history.takenStalls ?? [:]).merging([host: number]) { $1 }
         case .wait(let vm, let reason): update(vm) { $0.wait = reason }
         case .answer(let request, let answer):
             if answer.isAccepted { carryOut(request, wallSeconds) }
@@ -117,7 +123,7 @@ extension PoolRecord {
         _ orderID: StartOrderID,
         of vm: String,
         _ release: OrderRelease,
-        _ kind: LedgerKind,
+        _ kind: HistoryEntryKind,
         _ wallSeconds: Int64
     ) {
         update(vm) { entry in
@@ -129,7 +135,7 @@ extension PoolRecord {
             }
             if release.cause == .hostLost, let host = release.host { entry.recordLoss(on: host) }
         }
-        ledger.add(
+        history.add(
             kind,
             vm: vm,
             host: release.host,
@@ -148,7 +154,7 @@ extension PoolRecord {
         guard let outcome = next.outcome else { return }
         let text =
             "'\(next.request.title)' has \(outcome.state == .done ? "ended" : "failed: \(outcome.message)")"
-        ledger.add(.request, vm: "(pool)", host: nil, text: text, wallSeconds: wallSeconds)
+        history.add(.request, vm: "(pool)", host: nil, text: text, wallSeconds: wallSeconds)
     }
 
     private mutating func markFound(
@@ -163,7 +169,7 @@ extension PoolRecord {
             $0.sortOrders()
             $0.recordRun(on: order.host)
         }
-        ledger.add(
+        history.add(
             .found,
             vm: vm,
             host: order.host,
@@ -180,7 +186,7 @@ extension PoolRecord {
         update(entry.name) { $0 = entry }
         guard let text else { return }
         let event: EventKind? = lacksMedium ? .mediumMissing : nil
-        ledger.add(.found, vm: entry.name, host: nil, text: text, event: event, wallSeconds: wallSeconds)
+        history.add(.found, vm: entry.name, host: nil, text: text, event: event, wallSeconds: wallSeconds)
     }
 
     private mutating func restartMaintenance(of host: Int) {
@@ -210,7 +216,7 @@ extension PoolRecord {
             $0.migration.failed = nil
         }
         update(vm) { $0.ownership.handovers?.beats[startOrder.host] = nil }
-        ledger.add(
+        history.add(
             .ordered,
             vm: vm,
             host: startOrder.host,
@@ -249,7 +255,7 @@ extension PoolRecord {
             if entry.migration.request?.host == host { entry.migration.request = nil }
         }
         guard let host else { return }
-        ledger.add(
+        history.add(
             .running,
             vm: vm,
             host: host,

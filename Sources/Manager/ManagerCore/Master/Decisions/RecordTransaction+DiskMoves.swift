@@ -97,7 +97,7 @@ extension DiskMove {
 
     func words(_ reports: [Int: ManagerReport]) -> String {
         switch stage {
-        case .checking, .planning: "checking room and every host's access"
+        case .checking, .planning: "checking the free space and every host's access"
         case .copying:
             "\(percent(reports)) % copied" + RemainingTime.suffix(minutes: step(reports)?.minutesLeft)
         case .switching: "switching to the copy"

@@ -6,64 +6,70 @@ import PoolModel
 extension RecordTransaction {
     /// Records the losses that this host has seen, and what hosts know of their own failures after a boot.
     mutating func recordFailures() {
-        for loss in input.liveset.losses { recordFailure(of: loss.index, life: loss.number) }
+        for loss in input.liveset.losses { recordFailure(of: loss.index, incarnation: loss.number) }
         for row in input.liveset.rows {
-            // Wait until the pool is done with the former life; the host can boot before that.
-            guard let life = input.reports[row]?.formerFailure?.life,
-                input.liveset.members[row] ?? 0 > life || !input.liveset.liveset.contains(row)
+            // Wait until the pool is done with the former incarnation; the host can boot before that.
+            guard let incarnation = input.reports[row]?.formerFailure?.incarnation,
+                input.liveset.members[row] ?? 0 > incarnation || !input.liveset.liveset.contains(row)
             else { continue }
-            recordFailure(of: row, life: life)
+            recordFailure(of: row, incarnation: incarnation)
         }
-        for var failure in record.ledger.failures where failure.backAt == nil {
+        for var failure in record.history.failures where failure.backAt == nil {
             guard let row = input.liveset.hosts.firstIndex(of: failure.host),
-                input.liveset.members[row] ?? 0 > failure.life
+                input.liveset.members[row] ?? 0 > failure.incarnation
             else { continue }
             failure.backAt = input.wallSeconds
             add(.failure(failure, limit: input.budget.failureLimit))
         }
     }
 
-    /// Adds a failure or what is new about it, and returns its number; nil if it is too old for the ledger.
+    /// Adds a failure or what is new about it, and returns its number; nil if it is too old for the history.
     @discardableResult
-    mutating func recordFailure(of row: Int, life: UInt32) -> UInt64? {
-        let (all, host, seen) = (record.ledger.failures, name(row), loss(of: row, life: life))
-        let known = all.last { $0.host == host && $0.life == life }
+    mutating func recordFailure(of row: Int, incarnation: UInt32) -> UInt64? {
+        let (all, host, seen) = (record.history.failures, name(row), loss(of: row, incarnation: incarnation))
+        let known = all.last { $0.host == host && $0.incarnation == incarnation }
         guard input.liveset.hasHost(row),
-            known != nil || all.last(where: { $0.host == host })?.life ?? 0 < life
+            known != nil || all.last(where: { $0.host == host })?.incarnation ?? 0 < incarnation
         else { return nil }
         var failure =
             known
             ?? HostFailure(
                 host: host,
-                life: life,
+                incarnation: incarnation,
                 cause: .silent,
-                began: end(of: row, life: life)
-                    ?? TimeRange(record.ledger.outagesSince ?? input.wallSeconds, input.wallSeconds)
+                began: end(of: row, incarnation: incarnation)
+                    ?? TimeRange(record.history.outagesSince ?? input.wallSeconds, input.wallSeconds)
             )
         if known == nil { failure.number = (all.last?.number ?? 0) + 1 }
         if [.silent, .crashed, .fenced].contains(failure.cause), HostFailure.Cause(seen) != .silent {
             failure.cause = HostFailure.Cause(seen)
         }
-        if failure.cause == .silent, let former = input.reports[row]?.formerFailure, former.life == life {
+        if failure.cause == .silent, let former = input.reports[row]?.formerFailure,
+            former.incarnation == incarnation
+        {
             failure.cause = former.wasFenced ? .fenced : .crashed
         }
-        // Skip last words that are already recorded, because a slot keeps them through later lives.
-        if let words = seen?.lastWords, failure.lastWords == nil, failure.backAt == nil,
-            ![.silent, .crashed].contains(failure.cause), !all.contains(where: { $0.lastWords == words })
+        // Skip fence reason that are already recorded, because a slot keeps them through later incarnations.
+        if let words = seen?.fenceReason, failure.fenceReason == nil, failure.backAt == nil,
+            ![.silent, .crashed].contains(failure.cause), !all.contains(where: { $0.fenceReason == words })
         {
-            failure.lastWords = words
+            failure.fenceReason = words
         }
         if failure != known { add(.failure(failure, limit: input.budget.failureLimit)) }
         return failure.number
     }
 
-    func loss(of host: Int, life: UInt32) -> LossReport? {
-        input.liveset.losses.first { $0.index == host && $0.number == life && $0.certifiedAtNanoseconds > 0 }
+    func loss(of host: Int, incarnation: UInt32) -> LossReport? {
+        input.liveset.losses.first {
+            $0.index == host && $0.number == incarnation && $0.certifiedAtNanoseconds > 0
+        }
     }
 
-    /// When a life stopped serving its VMs, as far as its silence shows; nil if nothing does.
-    func end(of host: Int, life: UInt32) -> TimeRange? {
-        let (beat, seen) = (lastBeat(of: host, life: life), loss(of: host, life: life))
+    /// When an incarnation stopped serving its VMs, as far as its silence shows; nil if nothing does.
+    func end(of host: Int, incarnation: UInt32) -> TimeRange? {
+        let (beat, seen) = (
+            lastBeat(of: host, incarnation: incarnation), loss(of: host, incarnation: incarnation)
+        )
         let latest = min(
             input.wallSeconds,
             seen.map { wall(min($0.certifiedAtNanoseconds, $0.fencedAtNanoseconds ?? .max)) + 1 } ?? .max
@@ -89,11 +95,12 @@ extension RecordTransaction {
         }
     }
 
-    /// When the manager of that life last showed what runs, in seconds since 1970.
-    func lastBeat(of host: Int, life: UInt32) -> Int64? {
+    /// When the manager of that incarnation last showed what runs, in seconds since 1970.
+    func lastBeat(of host: Int, incarnation: UInt32) -> Int64? {
         let report = input.reports[host]
-        return report?.number == life
-            ? report?.beatWallSeconds : report?.formerLife.flatMap { $0.number == life ? $0.endedAt : nil }
+        return report?.number == incarnation
+            ? report?.beatWallSeconds
+            : report?.formerIncarnation.flatMap { $0.number == incarnation ? $0.endedAt : nil }
     }
 
     /// An instant of this host's boot clock, in seconds since 1970.

@@ -102,8 +102,10 @@ extension RecordTransaction {
         {
             return .hostRebooting(host: name(host))
         }
-        if let mate = placedMates(of: vm).first(where: { $0.startOrders.contains { $0.arrival != nil } }) {
-            return .groupMigrating(vm: mate.name)
+        if let colocated = placedColocatedVMs(of: vm).first(where: {
+            $0.startOrders.contains { $0.arrival != nil }
+        }) {
+            return .groupMigrating(vm: colocated.name)
         }
         // Look for other users of the disks, because a disk can be attached by hand after the registration. A
         // forced start ignores only the silent hosts.

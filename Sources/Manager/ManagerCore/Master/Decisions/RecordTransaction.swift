@@ -3,7 +3,18 @@ import FailoverPlanner
 import ManagerAPI
 import PoolModel
 
-/// The next pool record; each change is applied to a copy at once, so that later changes see it.
+/// The next pool record, while the master decides what it will be.
+///
+/// `RestartDecider.decide` makes one from a `DecisionInput`, on the manager's main thread, and drops it after
+/// that decision. Each change is applied to a copy at once, so that later steps see it. Nothing takes effect
+/// until that copy is on the statefile. Reports and forecasts make transactions too, on other threads, to ask
+/// the same questions; they discard the result.
+///
+/// `input` and `evidence` never change, so all steps of one decision see the same pool. `fitness` follows the
+/// record's rules and settings. A VM gets a start order only while it has none, and a second one only for a
+/// migration.
+///
+/// Each extension has the rules of one subject, such as homes, disks or mirrors.
 struct RecordTransaction {
     let input: DecisionInput
     let evidence: Evidence
@@ -42,6 +53,16 @@ struct RecordTransaction {
     func name(_ row: Int) -> String { input.liveset.name(row) }
 
     mutating func add(_ change: RecordChange) {
+        switch change {
+        case .order(let vm, _):
+            precondition(
+                record.vm(vm)?.startOrders.isEmpty == true,
+                "a VM is started only while it has no order"
+            )
+        case .move(let vm, .begin):
+            precondition(record.vm(vm)?.startOrders.count == 1, "a VM migrates only from its one host")
+        default: break
+        }
         record.apply(change, wallSeconds: input.wallSeconds, name: input.liveset.name)
         changes.append(change)
         switch change {
@@ -83,7 +104,7 @@ struct RecordTransaction {
     /// A lost area may have held a newer record with a start order. Once a host has adopted a record of this
     /// master, it ignores lost orders and reports what it runs. Every host that may be alive must do so
     /// first.
-    func doubtAboutRecord() -> WaitReason? {
+    func recordObstacle() -> WaitReason? {
         guard let since = [input.doubtedBefore, record.restoredIn].compactMap({ $0 }).max() else {
             return nil
         }
@@ -92,11 +113,11 @@ struct RecordTransaction {
             return report.seen < since
         }
         guard !mute.isEmpty else { return nil }
-        return .recordInDoubt(hosts: mute.sorted().map(name), isRestored: input.doubtedBefore == nil)
+        return .recordUnverified(hosts: mute.sorted().map(name), isRestored: input.doubtedBefore == nil)
     }
 
     /// Why imported VMs must wait: the backup's hosts may run them without being members of this pool.
-    func doubtAboutImport() -> WaitReason? {
+    func importObstacle() -> WaitReason? {
         guard let since = record.restoredIn else { return nil }
         let missing = (record.awaitedHosts ?? []).filter { name in
             let report = input.liveset.hosts.firstIndex(of: name).flatMap { input.reports[$0] }

@@ -22,7 +22,7 @@ extension RestartDecider {
         var reached = loss.lastSignAtNanoseconds
         // A host that rebooted quickly was never missed; its manager's last beat says when it went.
         if reached >= loss.noticedAtNanoseconds,
-            let outage = input.record.ledger.outages.last(where: { $0.vm == vm.name && $0.ended == nil })
+            let outage = input.record.history.outages.last(where: { $0.vm == vm.name && $0.ended == nil })
         {
             reached = min(
                 reached,

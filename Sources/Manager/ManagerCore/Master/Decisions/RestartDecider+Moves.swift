@@ -7,12 +7,12 @@ extension RestartDecider {
     /// Migrates VMs on an operator's request, and off hosts in maintenance.
     ///
     /// Restarts that have a place go first. A restart without a place does not block migrations, because one
-    /// of them may make room for it. Only a few VMs migrate at once. The change made here counts the VM on
-    /// both hosts, and the migration begins only after that change is written.
+    /// of them may free capacity for it. Only a few VMs migrate at once. The change made here counts the VM
+    /// on both hosts, and the migration begins only after that change is written.
     mutating func moves(_ transaction: inout RecordTransaction, _ ordering: inout Ordering) {
         let requests = transaction.record.vms.filter { isToMove($0, transaction) }
         guard transaction.isActive, !requests.isEmpty else { return }
-        if let reason = transaction.doubtAboutRecord()
+        if let reason = transaction.recordObstacle()
             ?? ordering.next.first.map({ .restartFirst(vm: $0) })
         {
             for vm in requests { ordering.delays[vm.name] = reason }
@@ -41,9 +41,9 @@ extension RestartDecider {
         }
         // VMs that must run together leave together, so a VM waits for one of them that is only delayed.
         for vm in ready {
-            let late = transaction.placedMates(of: vm).first { mate in
-                requests.contains { $0.name == mate.name } && ordering.reasons[mate.name] == nil
-                    && !ready.contains { $0.name == mate.name }
+            let late = transaction.placedColocatedVMs(of: vm).first { colocated in
+                requests.contains { $0.name == colocated.name } && ordering.reasons[colocated.name] == nil
+                    && !ready.contains { $0.name == colocated.name }
             }
             if let late { ordering.delays[vm.name] = .migratesWith(vm: late.name) }
         }
@@ -291,7 +291,7 @@ extension RecordTransaction {
 
     /// Whether a VM that must run together with `vm` has left the host of `vm`, or is leaving.
     fileprivate func follows(_ vm: VMEntry) -> Bool {
-        placedMates(of: vm).contains { $0.startOrders.last?.host != vm.startOrders.first?.host }
+        placedColocatedVMs(of: vm).contains { $0.startOrders.last?.host != vm.startOrders.first?.host }
     }
 }
 

@@ -20,7 +20,7 @@ extension RestartDecider {
         var waiting = transaction.record.vms.filter(\.needsStart)
         guard transaction.isActive, !waiting.isEmpty else { return ordering }
         let index = ClashIndex(transaction.record.vms)
-        let (doubt, absent) = (transaction.doubtAboutRecord(), transaction.doubtAboutImport())
+        let (doubt, absent) = (transaction.recordObstacle(), transaction.importObstacle())
         for vm in waiting {
             // An import casts no doubt on VMs that the pool has run itself.
             let isDoubted = transaction.input.doubtedBefore != nil || vm.release == nil
@@ -40,7 +40,7 @@ extension RestartDecider {
             if vm.spec.priority == .restart { ordering.expected.append(need(of: vm, transaction)) }
         }
         var ready = waiting.filter { !pacing.mustWait($0.name, now: now) }
-        var kept = keepRoom(ready, transaction)
+        var kept = reserveCapacity(ready, transaction)
         for vm in ready where awaitsNamedHost(vm, transaction) {
             kept[vm.name] = .awaitsNamedHost
         }
@@ -50,7 +50,8 @@ extension RestartDecider {
         for missing in plan.unplaced {
             ordering.reasons[missing.name] = missing.reason
         }
-        // Wait for all members' reports: a plan over only the first few could leave no room for a failure.
+        // Wait for all members' reports: a plan over only the first few could leave no capacity for a
+        // failure.
         let isAfterShutdown = transaction.record.maintenance?.contains { $0.endingBoot != nil } == true
         let needsAll = transaction.record.settings.failuresToTolerate ?? 0 > 0 || isAfterShutdown
         // Also wait briefly in a new view, or the first host to report gets the VMs, whatever its checks.

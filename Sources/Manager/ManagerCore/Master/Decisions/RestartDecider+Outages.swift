@@ -28,7 +28,7 @@ extension RestartDecider {
             else { continue }
             transaction.beginOutage(of: vm, after: order, release, kind)
         }
-        for var outage in transaction.record.ledger.outages where outage.ended == nil {
+        for var outage in transaction.record.history.outages where outage.ended == nil {
             let vm = transaction.record.vm(outage.vm)
             if let vm, let order = vm.startOrders.first(where: \.isRunning) {
                 guard let guest = transaction.evidence.guest(of: vm), guest.state == .running,
@@ -54,7 +54,7 @@ extension RecordTransaction {
     /// Takes the times in which guests could not work; the last report of a dead host counts too.
     fileprivate mutating func recordStalls() {
         for row in input.liveset.rows {
-            let taken = record.ledger.takenStalls?[row] ?? 0
+            let taken = record.history.takenStalls?[row] ?? 0
             let stalls = input.reports[row]?.hypervisor?.stalls?.filter { $0.number > taken } ?? []
             for stall in stalls { recordStall(stall, on: row) }
             if let last = stalls.last { add(.stallsTaken(host: row, last.number)) }
@@ -71,7 +71,7 @@ extension RecordTransaction {
         if stall.isAfterEnd == true, stall.ended == nil, isReported { return }
         var outage = newOutage(of: vm, stall.cause, on: host, stall.began)
         outage.hasStopped = false
-        let known = record.ledger.outages.filter { $0.vm == vm.name }
+        let known = record.history.outages.filter { $0.vm == vm.name }
         if let open = known.last(where: { $0.ended == nil }) {
             // An open outage covers every stall after its beginning. Once the guest has stopped, the end of
             // its own stall no longer ends the outage.
@@ -117,14 +117,14 @@ extension RecordTransaction {
         of vm: VMEntry,
         after order: StartOrder,
         _ release: OrderRelease,
-        _ kind: LedgerKind
+        _ kind: HistoryEntryKind
     ) {
         guard
             let new = kind == .hostLost
                 ? outage(of: vm, lost: order) : outage(of: vm, after: order, release, kind)
         else { return }
         // Skip a crash that the host has reported as a stall, because the VM was started by hand meanwhile.
-        let isRecorded = record.ledger.outages.contains {
+        let isRecorded = record.history.outages.contains {
             $0.vm == vm.name && !$0.hasStopped && $0.cause == new.cause && $0.ended != nil
                 && $0.began.latest >= new.began.earliest
         }
@@ -133,11 +133,11 @@ extension RecordTransaction {
     }
 
     private mutating func beginOutage(of vm: VMEntry, _ new: VMOutage, lost order: StartOrder?) {
-        var outage = record.ledger.outages.last { $0.ended == nil && $0.vm == vm.name } ?? new
+        var outage = record.history.outages.last { $0.ended == nil && $0.vm == vm.name } ?? new
         outage.hasStopped = true
         if let order, outage.failure == nil {
-            outage.failure = recordFailure(of: order.host, life: order.number)
-            outage.hostOffAt = loss(of: order.host, life: order.number).map {
+            outage.failure = recordFailure(of: order.host, incarnation: order.number)
+            outage.hostOffAt = loss(of: order.host, incarnation: order.number).map {
                 wall($0.certifiedAtNanoseconds)
             }
         }
@@ -145,7 +145,8 @@ extension RecordTransaction {
     }
 
     private func outage(of vm: VMEntry, lost order: StartOrder) -> VMOutage {
-        var began = end(of: order.host, life: order.number) ?? TimeRange(order.wallSeconds, input.wallSeconds)
+        var began =
+            end(of: order.host, incarnation: order.number) ?? TimeRange(order.wallSeconds, input.wallSeconds)
         // Prefer the end that the host has reported: the manager of a withdrawn host keeps running.
         if let result = input.reports[order.host]?.result(of: order.orderID), let end = result.wallSeconds,
             end < began.earliest, input.reports[order.host]?.guest(of: vm) == nil
@@ -153,13 +154,18 @@ extension RecordTransaction {
             began = TimeRange(min(result.lastSeenAt ?? order.wallSeconds, end - 2), end)
         }
         // The outage may date from the manager's last beat, as nobody has seen the VM run since.
-        if let beat = lastBeat(of: order.host, life: order.number), beat < began.earliest - 5 {
+        if let beat = lastBeat(of: order.host, incarnation: order.number), beat < began.earliest - 5 {
             began.earliest = beat
         }
         return newOutage(of: vm, .hostFailed, on: order.host, began)
     }
 
-    private func outage(of vm: VMEntry, after order: StartOrder, _ release: OrderRelease, _ kind: LedgerKind)
+    private func outage(
+        of vm: VMEntry,
+        after order: StartOrder,
+        _ release: OrderRelease,
+        _ kind: HistoryEntryKind
+    )
         -> VMOutage?
     {
         let result = evidence.report(of: order.host)?.result(of: order.orderID)
@@ -183,7 +189,7 @@ extension RecordTransaction {
     private func newOutage(of vm: VMEntry, _ cause: VMOutage.Cause, on host: Int, _ began: TimeRange)
         -> VMOutage
     {
-        let number = (record.ledger.outages.last?.number ?? 0) + 1
+        let number = (record.history.outages.last?.number ?? 0) + 1
         return VMOutage(number: number, vm: vm.name, cause: cause, host: name(host), began: began)
     }
 }

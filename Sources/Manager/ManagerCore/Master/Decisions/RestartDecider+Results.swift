@@ -50,7 +50,7 @@ extension RestartDecider {
             guard !startOrder.isRunning, guest.isExecuting, guest.state != .stopping else { return }
             transaction.add(.running(vm: vm.name, startOrder.orderID, detail: guest.detail))
             let times = failover(of: vm, by: startOrder, transaction.input)
-            transaction.record.ledger.countStart(startOrder.cause, failover: times)
+            transaction.record.history.countStart(startOrder.cause, failover: times)
             let delay = TimeSpan.milliseconds(vm.spec.startDelaySeconds * 1000)
             pacing.running(vm.name, delay: delay, now: transaction.input.now)
             pacing.startedAt[startOrder.host] = transaction.input.now
@@ -70,7 +70,7 @@ extension RestartDecider {
         _ proof: CertificateReport,
         _ transaction: inout RecordTransaction
     ) {
-        let cause = HostFailure.Cause(transaction.loss(of: startOrder.host, life: startOrder.number))
+        let cause = HostFailure.Cause(transaction.loss(of: startOrder.host, incarnation: startOrder.number))
         let release = OrderRelease(
             cause: .hostLost,
             host: startOrder.host,

@@ -25,7 +25,7 @@ extension RecordTransaction {
         for vm in record.vms where vm.isSuspect {
             // A host's death shows only later, so its last sign of life is the measure.
             let lived = vm.startOrders.first.map {
-                (lastBeat(of: $0.host, life: $0.number) ?? 0) - $0.wallSeconds
+                (lastBeat(of: $0.host, incarnation: $0.number) ?? 0) - $0.wallSeconds
             }
             if !vm.desired.isOn || lived ?? 0 > window { amend(vm.name) { $0.health.suspicion = nil } }
         }
@@ -71,8 +71,8 @@ extension RecordTransaction {
         guard !input.isForecast else {
             return input.suspectsVMs ? max(input.wallSeconds, order.wallSeconds) : nil
         }
-        let diedAt = end(of: order.host, life: order.number)?.latest ?? input.wallSeconds
-        guard let seen = loss(of: order.host, life: order.number) else {
+        let diedAt = end(of: order.host, incarnation: order.number)?.latest ?? input.wallSeconds
+        guard let seen = loss(of: order.host, incarnation: order.number) else {
             // A quick reboot proves a member's death before any view records the loss.
             let dead = input.liveset.members.filter { input.liveset.certificate(for: $0, number: $1) != nil }
             let proof = input.liveset.certificate(for: order.host, number: order.number)
@@ -87,7 +87,7 @@ extension RecordTransaction {
 
     /// Whether the VM had crashed twice on that host within a day, before the present crash.
     func keepsDying(_ vm: VMEntry, on host: Int) -> Bool {
-        record.ledger.outages.count {
+        record.history.outages.count {
             $0.vm == vm.name && [.crashed, .hung].contains($0.cause) && $0.host == name(host)
                 && $0.ended.map { input.wallSeconds - $0.latest < 86_400 } == true
         } >= 2

@@ -49,7 +49,7 @@ package struct DecisionInput: Sendable {
 /// `StartOrderStatus` says when one ends. A decision takes effect when its write is acknowledged.
 package struct RestartDecider: Sendable {
     var pacing = StartPacing()
-    var room = KeptRoom()
+    var room = ReservedCapacity()
     /// When this master first saw the shutdown of each host.
     var shutdownSince: [Int: MonotonicInstant] = [:]
     private(set) var copies = CopyMonitor()
@@ -116,8 +116,8 @@ package struct RestartDecider: Sendable {
         transaction.reconcileHomes()
 
         // These steps settle which VMs may start, and which hosts may take them.
-        if transaction.record.restoredIn != nil, transaction.doubtAboutRecord() == nil,
-            transaction.doubtAboutImport() == nil
+        if transaction.record.restoredIn != nil, transaction.recordObstacle() == nil,
+            transaction.importObstacle() == nil
         {
             transaction.add(.restored)
         }

@@ -4,7 +4,7 @@ import PoolModel
 
 /// What the evidence says of one start order: whether its host may still be running the VM.
 enum StartOrderStatus: Hashable, Sendable {
-    /// The life of the order's host is over.
+    /// The incarnation of the order's host is over.
     case hostDead(CertificateReport)
     /// The order's host reports the VM running, starting or stopping.
     case running(RunningGuest)
@@ -62,7 +62,14 @@ final class GuestIndex {
     }
 }
 
-/// The evidence at one moment.
+/// The liveset and each host's latest report, as a read-only snapshot.
+///
+/// It answers whether the host of a start order may still run the VM; see `StartOrderStatus`. Each
+/// `RecordTransaction` makes one, and so does a host that asks the same question for itself. It lasts for
+/// that one decision, on the thread that made it.
+///
+/// `report(of:)` ignores reports from an earlier incarnation, or from a host that is certified dead. A
+/// missing report means unknown, and never stopped.
 struct Evidence {
     let liveset: LivesetSnapshot
     /// The newest report of each host, read after this host became acting master.
@@ -70,7 +77,7 @@ struct Evidence {
     var mutation = Mutation()
     let index = GuestIndex()
 
-    /// The report of the host's present, admitted life; nil when there is none.
+    /// The report of the host's present, admitted incarnation; nil when there is none.
     func report(of host: Int) -> ManagerReport? {
         guard let report = reports[host], let number = liveset.members[host], report.number == number else {
             return nil
@@ -80,7 +87,7 @@ struct Evidence {
         return report
     }
 
-    /// The host's present life has reported under the adopted view.
+    /// The host's present incarnation has reported under the adopted view.
     func hasShownEpoch(_ host: Int) -> ManagerReport? {
         guard let report = report(of: host), report.epoch == liveset.epoch else { return nil }
         return report
@@ -134,7 +141,8 @@ struct Evidence {
 
     /// Whether the order's host has confirmed the migration; this stays valid after the host dies.
     func hasMigratedOut(_ startOrder: StartOrder) -> Bool {
-        // Accept a report of any life: an empty source takes a new number when the pool is enabled again.
+        // Accept a report of any incarnation: an empty source takes a new number when the pool is enabled
+        // again.
         guard let report = reports[startOrder.host] else { return false }
         return report.result(of: startOrder.orderID)?.outcome == .migratedOut
             || report.number == startOrder.number && mutation.sourceFreedEarly
@@ -149,13 +157,13 @@ struct Evidence {
         return .reported(cause: result.cause)
     }
 
-    /// The proof that the life named in `startOrder` is over; nil without one.
+    /// The proof that the incarnation named in `startOrder` is over; nil without one.
     ///
-    /// If the liveset omits a host, all its lives are certified dead ([SAFE-1]). A higher admitted
+    /// If the liveset omits a host, all its incarnations are certified dead ([SAFE-1]). A higher admitted
     /// incarnation proves the same for lower ones ([DEAD-3]). In that case, without the certificate itself,
-    /// the master waits for the new life's report.
+    /// the master waits for the new incarnation's report.
     func deathProof(of startOrder: StartOrder, on vm: VMEntry) -> CertificateReport? {
-        let number = mutation.certificateOfEarlierLife ? 0 : startOrder.number
+        let number = mutation.certificateOfEarlierIncarnation ? 0 : startOrder.number
         if let certificate = liveset.certificate(for: startOrder.host, number: number) { return certificate }
         func proof(_ clause: CertificateWord) -> CertificateReport {
             CertificateReport(

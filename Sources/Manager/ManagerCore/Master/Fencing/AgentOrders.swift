@@ -47,8 +47,8 @@ struct AgentCalls: Sendable {
         }
     }
 
-    mutating func log(_ kind: EventKind, _ host: String, _ sentence: String) {
-        orders.append(.log(PoolAlert(kind, host, sentence)))
+    mutating func log(_ kind: EventKind, _ host: String, _ message: String) {
+        orders.append(.log(PoolAlert(kind, host, message)))
     }
 }
 

@@ -23,7 +23,7 @@ struct LevelHealth: Sendable {
 /// The check that runs; there is one at a time.
 struct LevelCheck: Sendable {
     let level: FenceLevel
-    /// The life that was a member when the check began; nil if the host was no member.
+    /// The incarnation that was a member when the check began; nil if the host was no member.
     let member: UInt32?
     let trustsAgain: Bool
     var sequence: AgentSequence
@@ -34,10 +34,10 @@ struct LevelCheck: Sendable {
 
 // Checks the agents before they are needed, without switching anything.
 extension FenceAgentDecider {
-    mutating func checkAgents(_ lives: IncarnationsReport, now: MonotonicInstant) {
-        advanceCheck(lives, now: now)
-        if check == nil, let level = nextToCheck(lives, now: now) {
-            let host = lives.host(named: level.host)
+    mutating func checkAgents(_ incarnations: IncarnationsReport, now: MonotonicInstant) {
+        advanceCheck(incarnations, now: now)
+        if check == nil, let level = nextToCheck(incarnations, now: now) {
+            let host = incarnations.host(named: level.host)
             check = LevelCheck(
                 level: level,
                 member: host?.isMember == true ? host?.number : nil,
@@ -45,29 +45,32 @@ extension FenceAgentDecider {
                 sequence: AgentSequence(host == nil ? [] : [.metadata, .monitor, .status], by: level.agents)
             )
             health[level.id]?.request = nil
-            advanceCheck(lives, now: now)
+            advanceCheck(incarnations, now: now)
         }
         guard health.values.contains(where: { $0.error != nil || $0.isAlerted }) else { return }
-        for level in levels where speaks(about: level.host, lives) { alert(level) }
+        for level in levels where speaks(about: level.host, incarnations) { alert(level) }
     }
 
-    private mutating func nextToCheck(_ lives: IncarnationsReport, now: MonotonicInstant) -> FenceLevel? {
+    private mutating func nextToCheck(_ incarnations: IncarnationsReport, now: MonotonicInstant)
+        -> FenceLevel?
+    {
         let isAnyDue = health.values.contains { $0.request != nil || now >= $0.dueAt ?? now }
         guard isAnyDue || health.count < levels.count else { return nil }
         if let asked = levels.first(where: { health[$0.id]?.request != nil }) { return asked }
-        guard lives.isActive, !lives.isUnsettled(at: now) else { return nil }
+        guard incarnations.isActive, !incarnations.isUnsettled(at: now) else { return nil }
         // Stagger the hosts' first checks, because a management board allows only a few sessions.
-        let first = now + .seconds(2) * (lives.host(named: lives.own)?.row ?? 0)
+        let first = now + .seconds(2) * (incarnations.host(named: incarnations.own)?.row ?? 0)
         for level in levels where health[level.id]?.dueAt == nil {
             health[level.id, default: LevelHealth()].dueAt = first
         }
         return levels.first { level in
-            level.host != lives.own && trust.trusts(level.id) && !spared.contains(level.host)
-                && lives.host(named: level.host)?.isMember != false && now >= health[level.id]?.dueAt ?? now
+            level.host != incarnations.own && trust.trusts(level.id) && !spared.contains(level.host)
+                && incarnations.host(named: level.host)?.isMember != false
+                && now >= health[level.id]?.dueAt ?? now
         }
     }
 
-    private mutating func advanceCheck(_ lives: IncarnationsReport, now: MonotonicInstant) {
+    private mutating func advanceCheck(_ incarnations: IncarnationsReport, now: MonotonicInstant) {
         guard var running = check.take() else { return }
         let level = running.level
         var found = health[level.id] ?? LevelHealth()
@@ -79,7 +82,7 @@ extension FenceAgentDecider {
             check = running
             return
         case .failed(let why): found.error = why
-        case .done where lives.host(named: level.host) == nil:
+        case .done where incarnations.host(named: level.host) == nil:
             found.error = "the pool has no host '\(level.host)'; correct 'host' in [[fencing.agent]]"
         case .done(let stillOn, let took):
             let isOn = stillOn.count == level.agents.count
@@ -105,9 +108,9 @@ extension FenceAgentDecider {
     /// Whether this host alerts about the agents of `host`.
     ///
     /// The master does so for all other hosts, and another member does so for the master.
-    private func speaks(about host: String, _ lives: IncarnationsReport) -> Bool {
-        let deputy = lives.hosts.first { $0.isMember && $0.name != host }?.name
-        return lives.own == (lives.master == host ? deputy : lives.master)
+    private func speaks(about host: String, _ incarnations: IncarnationsReport) -> Bool {
+        let deputy = incarnations.hosts.first { $0.isMember && $0.name != host }?.name
+        return incarnations.own == (incarnations.master == host ? deputy : incarnations.master)
     }
 
     private mutating func alert(_ level: FenceLevel) {

@@ -2,7 +2,7 @@ import DaemonAPI
 import ManagerAPI
 import PoolModel
 
-/// The work on one removed life of a host.
+/// The work on one removed incarnation of a host.
 struct PowerOff: Sendable {
     enum Stage {
         /// The next level is tried at this time.
@@ -37,8 +37,8 @@ struct PowerOff: Sendable {
 
 // Switches failed hosts off, and on again.
 extension FenceAgentDecider {
-    mutating func switchPower(_ lives: IncarnationsReport, now: MonotonicInstant) {
-        for host in lives.hosts where lives.leads(at: now) && needsProof(host, lives) {
+    mutating func switchPower(_ incarnations: IncarnationsReport, now: MonotonicInstant) {
+        for host in incarnations.hosts where incarnations.leads(at: now) && needsProof(host, incarnations) {
             let former = powerOffs[host.name]
             guard former == nil || former?.isOver == true && former?.removedIn != host.removedIn else {
                 continue
@@ -46,13 +46,15 @@ extension FenceAgentDecider {
             powerOffs[host.name] = PowerOff(number: host.number, removedIn: host.removedIn, begunAt: now)
         }
         for (name, var job) in powerOffs.sorted(by: { $0.key < $1.key }) where !job.isOver {
-            advance(&job, of: name, lives, now: now)
+            advance(&job, of: name, incarnations, now: now)
             powerOffs[name] = job
         }
     }
 
-    private func needsProof(_ host: IncarnationsReport.Host, _ lives: IncarnationsReport) -> Bool {
-        guard host.name != lives.own, !host.isCertified, !spared.contains(host.name) else { return false }
+    private func needsProof(_ host: IncarnationsReport.Host, _ incarnations: IncarnationsReport) -> Bool {
+        guard host.name != incarnations.own, !host.isCertified, !spared.contains(host.name) else {
+            return false
+        }
         return (host.hasFailed || mutation.agentBeforeView && !host.isHeard)
             && levels.contains { $0.host == host.name }
     }
@@ -60,16 +62,16 @@ extension FenceAgentDecider {
     private mutating func advance(
         _ job: inout PowerOff,
         of name: String,
-        _ lives: IncarnationsReport,
+        _ incarnations: IncarnationsReport,
         now: MonotonicInstant
     ) {
-        // Nil once the host has a later life, or has left the host table.
-        let host = lives.host(named: name).flatMap {
+        // Nil once the host has a later incarnation, or has left the host table.
+        let host = incarnations.host(named: name).flatMap {
             $0.removedIn == job.removedIn && $0.number == job.number && $0.newestNumber <= job.number
                 ? $0 : nil
         }
         let isDead = host?.isCertified ?? true
-        let mayAct = lives.leads(at: now) && host.map { needsProof($0, lives) } == true
+        let mayAct = incarnations.leads(at: now) && host.map { needsProof($0, incarnations) } == true
         switch job.stage {
         case .waiting, .watching, .idle:
             if isDead {
@@ -77,7 +79,7 @@ extension FenceAgentDecider {
             } else if case .waiting(let until) = job.stage, mayAct, now >= until {
                 tryNextLevel(&job, of: name, now: now)
             } else if let host {
-                proveWhenSilent(&job, host, lives, now: now)
+                proveWhenSilent(&job, host, incarnations, now: now)
             }
         case .switchingOff(let level, let sequence):
             // After a certificate, cancel the *off*: it could only hit the host's next boot. Let it finish
@@ -93,7 +95,7 @@ extension FenceAgentDecider {
                 )
             }
             advance(sequence, of: level, &job, now: now)
-        case .switchingOn(let sequence) where lives.host(named: name)?.isMember == true:
+        case .switchingOn(let sequence) where incarnations.host(named: name)?.isMember == true:
             calls.cancel(sequence.calls)
             job.stage = .over
         case .switchingOn(let sequence): advanceSwitchingOn(sequence, &job, of: name, now: now)
@@ -127,16 +129,16 @@ extension FenceAgentDecider {
             return
         case .done(let stillOn, _) where stillOn.isEmpty:
             claims[level.id] = OffClaim(number: job.number, saidAt: now)
-            var sentence = "\(level.words) confirmed after \(now - job.begunAt) that \(level.host) is off"
+            var message = "\(level.words) confirmed after \(now - job.begunAt) that \(level.host) is off"
             if trust.isVerified(level.proofID) || mutation.unverifiedAgentBelieved {
                 job.stage = .watching(level, saidAt: now, nextProof: now)
             } else {
                 // Go on to the next level only if the host has a verified level.
                 let own = levels.filter { $0.host == level.host }
                 job.stage = own.contains { trust.isVerified($0.proofID) } ? .waiting(until: now) : .idle
-                sentence += "; that is no proof, because 'holdfast fence verify \(level.host)' has not passed"
+                message += "; that is no proof, because 'holdfast fence verify \(level.host)' has not passed"
             }
-            return calls.log(.powerSwitched, level.host, sentence)
+            return calls.log(.powerSwitched, level.host, message)
         case .done(let stillOn, _): error = "\(stillOn[0].name) says that the power is still on"
         case .failed(let why): error = why
         }
@@ -155,7 +157,7 @@ extension FenceAgentDecider {
     private mutating func proveWhenSilent(
         _ job: inout PowerOff,
         _ host: IncarnationsReport.Host,
-        _ lives: IncarnationsReport,
+        _ incarnations: IncarnationsReport,
         now: MonotonicInstant
     ) {
         guard case .watching(let level, let saidAt, let nextProof) = job.stage else { return }
@@ -163,8 +165,8 @@ extension FenceAgentDecider {
             job.stage = .waiting(until: now)
             return
         }
-        let silence = lives.lastRound - (host.lastSign ?? job.begunAt)
-        let isSilent = lives.lastRound >= saidAt && silence >= lives.networkTimeout
+        let silence = incarnations.lastRound - (host.lastSign ?? job.begunAt)
+        let isSilent = incarnations.lastRound >= saidAt && silence >= incarnations.networkTimeout
         guard isSilent || mutation.agentBelievedAtOnce, now >= nextProof else { return }
         job.provedBy = level.id
         job.stage = .watching(level, saidAt: saidAt, nextProof: now + PowerOff.pause)

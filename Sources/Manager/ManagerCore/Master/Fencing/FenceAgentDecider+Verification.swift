@@ -37,9 +37,9 @@ struct Verification: Sendable {
 }
 
 extension FenceAgentDecider {
-    mutating func verify(_ lives: IncarnationsReport, now: MonotonicInstant) {
+    mutating func verify(_ incarnations: IncarnationsReport, now: MonotonicInstant) {
         guard var run = verification.take() else { return }
-        guard let host = lives.host(named: run.level.host) else {
+        guard let host = incarnations.host(named: run.level.host) else {
             return end(run, "it is not a host of the pool")
         }
         switch run.stage {
@@ -53,7 +53,8 @@ extension FenceAgentDecider {
                 guard stillOn.count == run.level.agents.count else {
                     return end(run, "an agent calls it off, and it runs")
                 }
-                guard isFitToWatch(lives, now: now), host.isMember, host.isHeard, spared.contains(host.name)
+                guard isFitToWatch(incarnations, now: now), host.isMember, host.isHeard,
+                    spared.contains(host.name)
                 else {
                     return end(run, "it is not an empty member of an active pool any more")
                 }
@@ -68,7 +69,7 @@ extension FenceAgentDecider {
             case .done(let stillOn, _):
                 switchOn(&run, after: "\(stillOn[0].name) says that the power is still on")
             }
-        case .stayingOff(let saidAt): watchSilence(&run, host, lives, saidAt: saidAt, now: now)
+        case .stayingOff(let saidAt): watchSilence(&run, host, incarnations, saidAt: saidAt, now: now)
         case .switchingOn(var sequence):
             switch sequence.advance(&calls, now: now) {
             case .running: run.stage = .switchingOn(sequence)
@@ -87,26 +88,27 @@ extension FenceAgentDecider {
     }
 
     /// Silence counts only while this host would notice a sign on both channels.
-    private func isFitToWatch(_ lives: IncarnationsReport, now: MonotonicInstant) -> Bool {
-        lives.isActive && now - lives.lastRound < lives.storageTimeout
+    private func isFitToWatch(_ incarnations: IncarnationsReport, now: MonotonicInstant) -> Bool {
+        incarnations.isActive && now - incarnations.lastRound < incarnations.storageTimeout
     }
 
     private func watchSilence(
         _ run: inout Verification,
         _ host: IncarnationsReport.Host,
-        _ lives: IncarnationsReport,
+        _ incarnations: IncarnationsReport,
         saidAt: MonotonicInstant,
         now: MonotonicInstant
     ) {
         // A sign after the storage timeout refutes *off*; a host that is only cut off lives longer than that.
-        if host.lastSign ?? .distantPast > saidAt + lives.storageTimeout, !mutation.livingHostVerifies {
+        if host.lastSign ?? .distantPast > saidAt + incarnations.storageTimeout, !mutation.livingHostVerifies
+        {
             switchOn(
                 &run,
                 after: "the agents said off, and it still runs; they may have switched another machine"
             )
-        } else if !isFitToWatch(lives, now: now) {
+        } else if !isFitToWatch(incarnations, now: now) {
             switchOn(&run, after: "this host lost the statefile, and could not watch it")
-        } else if lives.lastRound > saidAt + lives.certainlyDead {
+        } else if incarnations.lastRound > saidAt + incarnations.certainlyDead {
             switchOn(&run, after: nil)
         }
     }

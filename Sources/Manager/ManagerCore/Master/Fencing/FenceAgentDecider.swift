@@ -9,7 +9,7 @@ package import PoolModel
 package struct FenceAgentDecider: Sendable {
     package enum Event: Sendable {
         /// The daemon's answer of this moment; calls start only on this event.
-        case livesSeen(IncarnationsReport)
+        case incarnationsSeen(IncarnationsReport)
         case callEnded(Int, AgentAnswer)
         /// Another host's report, or this host's own file.
         case trustSeen(AgentTrust)
@@ -49,11 +49,11 @@ package struct FenceAgentDecider: Sendable {
 
     package mutating func step(_ event: Event, now: MonotonicInstant, into orders: inout [AgentOrder]) {
         switch event {
-        case .livesSeen(let lives):
-            judgeClaims(lives)
-            switchPower(lives, now: now)
-            checkAgents(lives, now: now)
-            verify(lives, now: now)
+        case .incarnationsSeen(let incarnations):
+            judgeClaims(incarnations)
+            switchPower(incarnations, now: now)
+            checkAgents(incarnations, now: now)
+            verify(incarnations, now: now)
         case .callEnded(let id, let answer): calls.ended(id, answer, now: now)
         case .trustSeen(let other): trust.merge(other, about: levels.flatMap { [$0.id, $0.proofID] })
         case .verificationAsked(let host, let number):
@@ -105,12 +105,12 @@ package struct FenceAgentDecider: Sendable {
         )
     }
 
-    /// Distrusts the agents that said *off* about a life that still shows signs.
-    private mutating func judgeClaims(_ lives: IncarnationsReport) {
+    /// Distrusts the agents that said *off* about an incarnation that still shows signs.
+    private mutating func judgeClaims(_ incarnations: IncarnationsReport) {
         guard !claims.isEmpty else { return }
         for level in levels {
-            let host = lives.host(named: level.host)
-            guard let verdict = claims[level.id]?.judge(host, lives) else { continue }
+            let host = incarnations.host(named: level.host)
+            guard let verdict = claims[level.id]?.judge(host, incarnations) else { continue }
             if verdict != .stands || host?.isMember != true { health[level.id]?.awaitsVerdict = false }
             if verdict != .stands { claims[level.id] = nil }
             guard verdict == .refuted else { continue }

@@ -7,7 +7,7 @@ package import PoolModel
 /// A take-over of a living host's client would take the disks away from its guests. No order waits for a
 /// take-over.
 package struct LockReleaseDecider: Sendable {
-    /// The clients of one dead life at one server or cluster.
+    /// The clients of one dead incarnation at one server or cluster.
     package struct Target: Hashable, Sendable {
         package let host: String
         package let removedIn: UInt64
@@ -17,13 +17,13 @@ package struct LockReleaseDecider: Sendable {
 
         /// Whether the take-over is still allowed; a worker asks this just before its last step.
         package func isDue(
-            _ lives: IncarnationsReport,
+            _ incarnations: IncarnationsReport,
             _ reports: [Int: ManagerReport],
             now: MonotonicInstant
         )
             -> Bool
         {
-            LockReleaseDecider.targets(lives, reports, now: now).contains(self)
+            LockReleaseDecider.targets(incarnations, reports, now: now).contains(self)
         }
     }
 
@@ -45,18 +45,19 @@ package struct LockReleaseDecider: Sendable {
 
     /// Every client that may be taken over at this moment; `reports` are the hosts' last ones, by row.
     package static func targets(
-        _ lives: IncarnationsReport,
+        _ incarnations: IncarnationsReport,
         _ reports: [Int: ManagerReport],
         now: MonotonicInstant
     )
         -> Set<Target>
     {
-        guard lives.leads(at: now) else { return [] }
+        guard incarnations.leads(at: now) else { return [] }
         var targets: Set<Target> = []
-        for host in lives.hosts where host.isDeadWithLocks && now - (host.lastSign ?? .distantPast) < window {
+        for host in incarnations.hosts
+        where host.isDeadWithLocks && now - (host.lastSign ?? .distantPast) < window {
             guard let report = reports[host.row], report.number == host.number else { continue }
             for client in report.diskClients {
-                let twin = lives.hosts.first { other in
+                let twin = incarnations.hosts.first { other in
                     other.row != host.row
                         && reports[other.row].map { client.isShared(with: $0.facts, $0.running) } == true
                 }
@@ -70,15 +71,15 @@ package struct LockReleaseDecider: Sendable {
 
     /// The take-overs to begin now; the caller reports each with `ended`.
     package mutating func due(
-        _ lives: IncarnationsReport,
+        _ incarnations: IncarnationsReport,
         _ reports: [Int: ManagerReport],
         now: MonotonicInstant,
         into notices: inout [PoolAlert]
     ) -> [Target] {
-        let targets = LockReleaseDecider.targets(lives, reports, now: now)
+        let targets = LockReleaseDecider.targets(incarnations, reports, now: now)
         // A finished take-over is remembered while its host stays out, so that it is not repeated.
         tries = tries.filter { target, state in
-            let isOut = lives.host(named: target.host)?.isMember == false
+            let isOut = incarnations.host(named: target.host)?.isMember == false
             return state.next < .distantFuture ? targets.contains(target) : isOut
         }
         var due: [Target] = []
@@ -117,9 +118,9 @@ extension ManagerReport {
 }
 
 extension IncarnationsReport.Host {
-    /// Whether this life is certified dead, did not leave cleanly, and no later life was seen.
+    /// Whether this incarnation is certified dead, did not leave cleanly, and no later incarnation was seen.
     ///
-    /// A later life has the same client name, and its own mount has freed the old locks.
+    /// A later incarnation has the same client name, and its own mount has freed the old locks.
     fileprivate var isDeadWithLocks: Bool {
         !isMember && isCertified && newestNumber == number && reason != nil && reason != .left
             && [.member, .fenced, .unguarded].contains(phase) && !mayHaveWithdrawn

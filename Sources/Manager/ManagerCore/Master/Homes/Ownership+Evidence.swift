@@ -9,7 +9,7 @@ extension Ownership {
         hasLeft = vm.hasLeft
         isHeld = !vm.preconditions.holds.isEmpty || vm.isMovingDisks
         hasOutdatedDisk = vm.outdatedDisk != nil
-        isWantedOn = vm.desired.isOn
+        isDesiredOn = vm.desired.isOn
         arrivalNumber = vm.ownership.handovers?.number ?? 0
         formerHosts = Set((vm.ownership.handovers?.beats ?? [:]).keys)
     }
@@ -102,12 +102,12 @@ extension Ownership.Refusal {
     /// Whether the next reports may well end the refusal, as they do right after a migration or a stop.
     var mayPass: Bool {
         switch self {
-        case .notRecorded, .inUse, .wantedOn: true
+        case .notRecorded, .inUse, .desiredOn: true
         case .notOwner, .mayRunAnywhere, .held: false
         }
     }
 
-    func sentence(about vm: VMEntry, on own: String, _ name: (Int) -> String) -> String {
+    func message(about vm: VMEntry, on own: String, _ name: (Int) -> String) -> String {
         switch self {
         case .notOwner:
             guard let home = vm.ownership.home?.host ?? vm.startOrders.first?.host else {
@@ -123,7 +123,7 @@ extension Ownership.Refusal {
             return "'\(vm.name)' \(vm.held(name))"
         case .inUse(let use):
             return "'\(vm.name)' \(use.words(name)); see 'holdfast why \(vm.name)'"
-        case .wantedOn: return "the pool is to start '\(vm.name)'; stop it first with 'holdfast vm stop'"
+        case .desiredOn: return "the pool is to start '\(vm.name)'; stop it first with 'holdfast vm stop'"
         case .notRecorded:
             return
                 "\(own) cannot record on the statefile that it takes '\(vm.name)', so another host could start"

@@ -85,7 +85,7 @@ extension VMEntry {
         {
             self.ownership.handovers?.overtakenCopies?[host] = nil
             let (new, old) = (copy.disks.filter { !recorded.contains($0) }, recorded.subtracting(copy.disks))
-            doubt = [.definitionInDoubt(host: name, disks: new, recorded: old.sorted())]
+            doubt = [.definitionAmbiguous(host: name, disks: new, recorded: old.sorted())]
         }
         preconditions.holds.replace(endedBy: .copyCompared(host: name), with: doubt)
     }

@@ -234,7 +234,7 @@ extension PoolRecord {
         guard isAccepted else { return }
         let name = vm(uuid: change.uuid)?.name ?? ""
         func log(_ text: String, event: EventKind? = nil) {
-            ledger.add(.found, vm: name, host: host, text: text, event: event, wallSeconds: wallSeconds)
+            history.add(.found, vm: name, host: host, text: text, event: event, wallSeconds: wallSeconds)
         }
         switch change.kind {
         case .protect(let registration):
@@ -269,7 +269,8 @@ extension PoolRecord {
         case .lostCheckpoints(let names):
             log(
                 "its next backup must be a full one: the checkpoints or bitmaps"
-                    + " \(names.prefix(10).joined(separator: ", ")) did not survive the end of its emulator, and were dropped",
+                    + " \(names.prefix(10).joined(separator: ", ")) did not survive the end of its emulator,"
+                    + " and were dropped",
                 event: .checkpointsLost
             )
         }

@@ -6,12 +6,13 @@ extension HostFitness {
     /// Why the VM may never start on `host`; nil if it may.
     func restriction(of vm: VMEntry, on host: Int) -> HostObstacle? {
         if let reason = binding(of: vm, on: host) ?? rules.obstacle(to: vm.name, on: host) { return reason }
-        guard !boundMates.isEmpty else { return nil }
-        let mate = rules.group(of: vm.name).first { name in
+        guard !boundColocatedVMs.isEmpty else { return nil }
+        let colocated = rules.group(of: vm.name).first { name in
             name != vm.name
-                && boundMates[name].map { $0.boundHost != nil && binding(of: $0, on: host) != nil } == true
+                && boundColocatedVMs[name].map { $0.boundHost != nil && binding(of: $0, on: host) != nil }
+                    == true
         }
-        return mate.map { .colocatedVMBound(vm: $0) }
+        return colocated.map { .colocatedVMBound(vm: $0) }
     }
 
     func binding(of vm: VMEntry, on host: Int) -> HostObstacle? {

@@ -126,13 +126,15 @@ extension RecordTransaction {
         }
         let results = fitness.checks(of: vm, on: host)
         // The VMs that must run together need their memory on one host.
-        let mates = placedMates(of: vm).filter { $0.startOrders.first?.host != host }
-        let memoryMiB = mates.reduce(vm.spec.memoryMiB) { $0 + $1.spec.memoryMiB }
-        let ofMates = mates.lazy.compactMap { mate in
-            fitness.obstacle(mate, on: host).map { HostObstacle.refusesColocatedVM(vm: mate.name, cause: $0) }
+        let colocatedVMs = placedColocatedVMs(of: vm).filter { $0.startOrders.first?.host != host }
+        let memoryMiB = colocatedVMs.reduce(vm.spec.memoryMiB) { $0 + $1.spec.memoryMiB }
+        let ofColocated = colocatedVMs.lazy.compactMap { colocated in
+            fitness.obstacle(colocated, on: host).map {
+                HostObstacle.refusesColocatedVM(vm: colocated.name, cause: $0)
+            }
         }
         let capacity =
-            fitness.conflict(of: vm, on: host, places) ?? ofMates.first
+            fitness.conflict(of: vm, on: host, places) ?? ofColocated.first
             ?? (freeMiB < memoryMiB ? .memory(freeMiB: freeMiB) : nil)
         return [
             results.disks, results.network,

@@ -120,7 +120,7 @@ extension RecordTransaction {
         }
         var need = need(of: planned, barred: barred)
         // Rank the VM as protected if its group has a protected VM, so that the group is placed together.
-        if placedMates(of: vm).contains(where: { $0.spec.priority == .restart }) {
+        if placedColocatedVMs(of: vm).contains(where: { $0.spec.priority == .restart }) {
             need.rank.isBestEffort = false
         }
         return need

@@ -16,7 +16,7 @@ extension RecordTransaction {
     }
 
     /// The other VMs that must share the VM's host, and have one.
-    func placedMates(of vm: VMEntry) -> [VMEntry] {
+    func placedColocatedVMs(of vm: VMEntry) -> [VMEntry] {
         fitness.rules.group(of: vm.name).compactMap {
             $0 == vm.name || places(of: $0).isEmpty ? nil : record.vm($0)
         }

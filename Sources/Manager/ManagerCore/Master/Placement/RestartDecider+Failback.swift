@@ -15,7 +15,7 @@ struct FailbackSchedule: Sendable {
 }
 
 extension RestartDecider {
-    /// Migrates one VM or group at a time, to mend a rule with failback or to leave a dead uplink.
+    /// Migrates one VM or group at a time, to repair a rule with failback or to leave a dead uplink.
     mutating func failBack(_ transaction: inout RecordTransaction) {
         let (record, now) = (transaction.record, transaction.input.now)
         let names = candidates(forFailback: transaction)

@@ -30,7 +30,7 @@ enum Admission {
         let loss =
             wanted == 0 ? "hold every protected VM" : "tolerate \(PoolAnswer.Explanation.words(wanted))"
         let remedy = breach.remedies.first.map { "; what would help: \($0)" } ?? ""
-        return "the pool could no longer \(loss): \(breach.sentence)\(remedy); \(allowing)"
+        return "the pool could no longer \(loss): \(breach.message)\(remedy); \(allowing)"
     }
 
     /// What breaks the plan for this record; nil if the pool tolerates `failures` failures.

@@ -52,7 +52,7 @@ extension MaintenanceRequest: MasterRequest {
         guard stuck.isEmpty else {
             let words = stuck.map { "\($0.vm) (\($0.reason ?? "no host takes it"))" }
             return
-                "\(name) cannot be emptied: \(words.joined(separator: "; ")). Stop these VMs or make room, then"
+                "\(name) cannot be emptied: \(words.joined(separator: "; ")). Stop these VMs or free capacity, then"
                 + " ask again"
                 + (restarts
                     ? ""

@@ -5,7 +5,7 @@ import ManagerAPI
 protocol MasterRequest: Request {
     /// The name of the VM concerned; nil if there is none.
     var subject: String? { get }
-    /// For the ledger, such as "stop it".
+    /// For the history, such as "stop it".
     var words: String { get }
     /// The request in words, with the values that it replaces.
     func words(before record: PoolRecord) -> String
@@ -72,12 +72,12 @@ package enum RequestRules {
 }
 
 extension PoolRecord {
-    /// Applies a request that was accepted, and notes it in the ledger.
+    /// Applies a request that was accepted, and notes it in the history.
     mutating func carryOut(_ request: HostRequest, _ wallSeconds: Int64) {
         guard let change = request.change, (change as? PoolSettingsChange)?.isDryRun != true else { return }
         let text = "\(request.by) asked: \(change.words(before: self))"
         change.apply(to: &self, by: request.by, wallSeconds: wallSeconds)
-        ledger.add(.request, vm: request.vm, host: nil, text: text, wallSeconds: wallSeconds)
+        history.add(.request, vm: request.vm, host: nil, text: text, wallSeconds: wallSeconds)
     }
 }
 

@@ -88,7 +88,7 @@ extension PoolBackup: MasterRequest {
         let needed = budget.usedBytes(record, adding: added.count, added.map(\.definition))
         guard needed <= budget.newVMBytes else {
             return
-                "the pool record would need \(needed) of \(budget.newVMBytes) bytes; \(RecordRoom.remedy)"
+                "the pool record would need \(needed) of \(budget.newVMBytes) bytes; \(RecordCapacity.remedy)"
         }
         return nil
     }

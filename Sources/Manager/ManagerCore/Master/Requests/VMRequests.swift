@@ -16,7 +16,7 @@ extension Registration: MasterRequest {
         guard needed > budget.newVMBytes else { return nil }
         let used = budget.usedBytes(record)
         return "the pool record is full: \(used) of \(budget.newVMBytes) bytes are used and '\(name)' needs"
-            + " \(needed - used); remove VMs, or \(RecordRoom.remedy)"
+            + " \(needed - used); remove VMs, or \(RecordCapacity.remedy)"
     }
 
     func refusal(among others: [VMEntry], _ transaction: RecordTransaction) -> String? {
@@ -290,12 +290,16 @@ extension MigrateRequest: MasterRequest {
         if let host, let obstacle = transaction.targetObstacle(host) {
             return "\(transaction.name(host)) \(obstacle)"
         }
-        let mates = transaction.placedMates(of: entry).filter { $0.startOrders.first?.host != host }
-        for mate in mates {
-            guard let reason = transaction.migrationObstacle(of: mate) else { continue }
-            return "'\(name)' must run with '\(mate.name)', which cannot migrate: \(reason)"
+        let colocatedVMs = transaction.placedColocatedVMs(of: entry).filter {
+            $0.startOrders.first?.host != host
         }
-        let plan = transaction.plan(([entry] + mates).map { transaction.migrationNeed(of: $0, to: host) })
+        for colocated in colocatedVMs {
+            guard let reason = transaction.migrationObstacle(of: colocated) else { continue }
+            return "'\(name)' must run with '\(colocated.name)', which cannot migrate: \(reason)"
+        }
+        let plan = transaction.plan(
+            ([entry] + colocatedVMs).map { transaction.migrationNeed(of: $0, to: host) }
+        )
         return plan.unplaced.first.map { "no host can take '\($0.name)': it \($0.reason)" }
     }
 
@@ -305,9 +309,9 @@ extension MigrateRequest: MasterRequest {
         move(name, &record)
         // VMs that must run together move together.
         let group = PlacementRules(record.settings.rules ?? [], hosts: [], racks: []).group(of: name)
-        for mate in group.compactMap(record.vm(_:))
-        where mate.name != name && record.vm(name)?.migration.request != nil {
-            if let order = mate.startOrders.first, order.host != host { move(mate.name, &record) }
+        for colocated in group.compactMap(record.vm(_:))
+        where colocated.name != name && record.vm(name)?.migration.request != nil {
+            if let order = colocated.startOrders.first, order.host != host { move(colocated.name, &record) }
         }
     }
 
@@ -336,7 +340,7 @@ extension MigrateRequest: MasterRequest {
                 ? RequestProgress(.stalled, "\(name) is not defined on \(transaction.name(home)) yet")
                 : RequestProgress(.done, "\(name) is defined on \(transaction.name(home))")
         }
-        let group = [vm] + transaction.placedMates(of: vm)
+        let group = [vm] + transaction.placedColocatedVMs(of: vm)
         if let moving = group.first(where: { $0.isMoving || $0.startOrders.first?.isRunning == false }) {
             return RequestProgress(.working, "\(moving.name) \(transaction.message(about: moving))")
         }

@@ -2,6 +2,13 @@ import DaemonAPI
 package import ManagerAPI
 
 /// The one host whose hypervisor keeps a VM's definition ([OWN-1]).
+///
+/// It is part of the VM's `VMEntry`, so the master writes it. A VM gets its first home when it is protected,
+/// and the home then moves to wherever the VM runs. A host announces a move by hand in a `HomeChange`, which
+/// all hosts count before a master has applied it.
+///
+/// A VM has at most one home. A definition on any other host is a stale copy, which `HomeDecider` removes and
+/// `StartGuard` does not let start.
 package struct Home: Codable, Hashable, Sendable {
     /// The host's row.
     package var host: Int
@@ -51,7 +58,7 @@ package struct HomeChange: Codable, Hashable, Sendable {
     package var number: UInt64
     package var uuid: String
     package var kind: Kind
-    /// Who asked, for the ledger.
+    /// Who asked, for the history.
     package var by: String
 
     func home(_ host: Int) -> Home { Home(host: host, token: "\(host)-\(number)") }

@@ -47,7 +47,7 @@ package struct Ownership: Sendable {
         case held
         case inUse(Use)
         /// The pool is to start the VM, so no other domain gets its disks.
-        case wantedOn
+        case desiredOn
         /// The claim is not on the statefile, or no reading has followed it.
         case notRecorded
     }
@@ -78,7 +78,7 @@ package struct Ownership: Sendable {
     package var hasOutdatedDisk = false
     /// The owner reports that its own definition is gone.
     package var ownerLacksDefinition = false
-    package var isWantedOn = false
+    package var isDesiredOn = false
     /// The number of the newest arrival that was taken.
     package var arrivalNumber: UInt64 = 0
     /// The hosts from which the VM is known to have moved on, and which may report that late.
@@ -106,7 +106,7 @@ package struct Ownership: Sendable {
         var others = uses
         if let own = others.firstIndex(of: Use(.claim(entry), on: host)) { others.remove(at: own) }
         if let use = others.first(where: { excludes($0, entry, on: host) }) { return .inUse(use) }
-        if entry.isOtherDomain, isWantedOn { return .wantedOn }
+        if entry.isOtherDomain, isDesiredOn { return .desiredOn }
         return isRecorded || mutation.claimNotWritten ? nil : .notRecorded
     }
 

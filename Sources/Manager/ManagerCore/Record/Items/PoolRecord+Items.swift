@@ -1,6 +1,6 @@
 import ManagerAPI
 
-/// A pool record as items: three for each VM, one for each line and outage of the ledger, and a few more.
+/// A pool record as items: three for each VM, one for each line and outage of the history, and a few more.
 extension PoolRecord {
     /// How the keys of definitions and needs begin; they are large, and change seldom.
     package static let definitionPrefix = "definition/"
@@ -14,11 +14,11 @@ extension PoolRecord {
         try changes.add("settings", settings, was: old?.settings)
         try changes.add("released", released, was: old?.released)
         try changes.add("mirrors", mirrors, was: old?.mirrors)
-        if ledger.entries != old?.ledger.entries { try changes.addEach("line/", lines, was: old?.lines) }
-        if ledger.outages != old?.ledger.outages {
+        if history.entries != old?.history.entries { try changes.addEach("line/", lines, was: old?.lines) }
+        if history.outages != old?.history.outages {
             try changes.addEach("outage/", outages, was: old?.outages)
         }
-        try changes.add("failures", ledger.keptFailures, was: old?.ledger.keptFailures)
+        try changes.add("failures", history.keptFailures, was: old?.history.keptFailures)
         func addEntry(_ name: String, _ new: VMEntry?, was former: VMEntry?) throws(RecordError) {
             let keys = Self.keys(of: name)
             try changes.add(keys.state, new.map(state), was: former.flatMap { old?.state(of: $0) })
@@ -47,19 +47,19 @@ extension PoolRecord {
         self.settings = settings
         released = try changes.value("released", was: old?.released)
         mirrors = try changes.value("mirrors", was: old?.mirrors)
-        ledger.entries = old?.ledger.entries ?? []
+        history.entries = old?.history.entries ?? []
         if !changes.keys(after: "line/").isEmpty {
-            ledger.entries = try changes.values("line/", were: old?.lines).values.sorted {
+            history.entries = try changes.values("line/", were: old?.lines).values.sorted {
                 $0.number < $1.number
             }
         }
-        ledger.keptFailures = try changes.value("failures", was: old?.ledger.keptFailures)
-        ledger.keptOutages = old?.ledger.keptOutages
+        history.keptFailures = try changes.value("failures", was: old?.history.keptFailures)
+        history.keptOutages = old?.history.keptOutages
         if !changes.keys(after: "outage/").isEmpty {
             let all = try changes.values("outage/", were: old?.outages).values.sorted {
                 $0.number < $1.number
             }
-            ledger.keptOutages = all.isEmpty ? nil : all
+            history.keptOutages = all.isEmpty ? nil : all
         }
         let redefined = changes.keys(after: Self.definitionPrefix).map {
             String($0.unicodeScalars.prefix { $0 != "/" })
@@ -101,15 +101,17 @@ extension PoolRecord {
         rest.settings = RecordSettings()
         rest.released = nil
         rest.mirrors = nil
-        rest.ledger.entries = []
-        rest.ledger.keptOutages = nil
-        rest.ledger.keptFailures = nil
+        rest.history.entries = []
+        rest.history.keptOutages = nil
+        rest.history.keptFailures = nil
         return rest
     }
 
-    private var outages: [String: VMOutage] { Dictionary(ledger.outages.map { ("\($0.number)", $0) }) { $1 } }
+    private var outages: [String: VMOutage] {
+        Dictionary(history.outages.map { ("\($0.number)", $0) }) { $1 }
+    }
 
-    private var lines: [String: LedgerEntry] {
-        Dictionary(ledger.entries.map { ("\($0.number)", $0) }) { $1 }
+    private var lines: [String: HistoryEntry] {
+        Dictionary(history.entries.map { ("\($0.number)", $0) }) { $1 }
     }
 }

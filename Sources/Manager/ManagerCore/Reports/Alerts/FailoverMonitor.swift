@@ -76,10 +76,10 @@ struct FailoverMonitor: Sendable {
 
     private static func whyNoPool(_ status: StatusReport) -> String {
         if status.phase == .unguarded { return "\(status.host) runs unguarded; see 'holdfast status' there" }
-        // A host that waits for an earlier life only reads the statefile.
-        let isWaiting = status.joinObstacle?.obstacle == .earlierLife && status.statefile.error == nil
+        // A host that waits for an earlier incarnation only reads the statefile.
+        let isWaiting = status.joinObstacle?.obstacle == .earlierIncarnation && status.statefile.error == nil
         guard status.generation.isEmpty || !status.statefile.isLive && !isWaiting else {
-            let why = status.joinObstacle?.sentence ?? "it is still enabling; see 'holdfast status'"
+            let why = status.joinObstacle?.message ?? "it is still enabling; see 'holdfast status'"
             return "no host is armed: \(why)"
         }
         return
@@ -106,7 +106,9 @@ struct FailoverMonitor: Sendable {
         }
         let error = [.recordOpening, .recordReading, .recordWriting].compactMap { view.errors[$0] }
             .first
-        if let why = status.statefile.quarantine ?? error { return "on \(status.host), the master: \(why)" }
+        if let why = status.statefile.lateWriteWait ?? error {
+            return "on \(status.host), the master: \(why)"
+        }
         guard let row = view.core?.awaitedCopies.first else { return nil }
         return "the master waits for the pool record of \(view.hosts[row]); start holdfast-manager there"
     }
@@ -121,7 +123,7 @@ struct FailoverMonitor: Sendable {
         let others = status.hosts.filter { !$0.isOwn && record.maintenance(of: $0.index) == nil }
         let fit = others.filter {
             $0.standing == .member && $0.isStorageLive && !silent.contains($0.index)
-                && view.core?.payloads[$0.index]?.report.facts?.isInQuarantine != true
+                && view.core?.payloads[$0.index]?.report.facts?.isInLateWriteWait != true
         }
         guard !others.isEmpty, fit.isEmpty else { return nil }
         return "no host but \(status.host) can restart VMs; 'holdfast host list' says why"

@@ -4,13 +4,13 @@ import ManagerAPI
 /// Finds new masters and self-fences in the status of a member's daemon.
 struct HostEvents: Sendable {
     /// One host as it was last seen.
-    private struct Life {
+    private struct HostIncarnation {
         var number: UInt32
         var selfFences: Int
         var isFenceReported = false
     }
     private var master: String?
-    private var lives: [String: Life] = [:]
+    private var incarnations: [String: HostIncarnation] = [:]
 
     /// What is new in `status`.
     mutating func update(_ status: StatusReport) -> [PoolAlert] {
@@ -24,18 +24,21 @@ struct HostEvents: Sendable {
         return [PoolAlert(.masterChanged, present, "\(present) is the pool's master now, \(before)")]
     }
 
-    /// Finds a new self-fence, which a host records in its slot, or in its next life if it had no time.
+    /// Finds a new self-fence, which a host records in its slot, or in its next incarnation if it had no
+    /// time.
     private mutating func fence(of host: HostReport) -> PoolAlert? {
-        var life = Life(number: host.incarnation.number, selfFences: host.selfFences)
-        let former = lives[host.name]
-        let isSameLife = former?.number == life.number
-        life.isFenceReported = isSameLife && former?.isFenceReported == true
+        var incarnation = HostIncarnation(number: host.incarnation.number, selfFences: host.selfFences)
+        let former = incarnations[host.name]
+        let isSameIncarnation = former?.number == incarnation.number
+        incarnation.isFenceReported = isSameIncarnation && former?.isFenceReported == true
         let hasFencedBefore = former.map {
-            !isSameLife && !$0.isFenceReported && life.selfFences > $0.selfFences
+            !isSameIncarnation && !$0.isFenceReported && incarnation.selfFences > $0.selfFences
         }
-        defer { lives[host.name] = life }
-        guard host.phase == .fenced || hasFencedBefore == true, !life.isFenceReported else { return nil }
-        life.isFenceReported = host.phase == .fenced
+        defer { incarnations[host.name] = incarnation }
+        guard host.phase == .fenced || hasFencedBefore == true, !incarnation.isFenceReported else {
+            return nil
+        }
+        incarnation.isFenceReported = host.phase == .fenced
         let cause = HostFailure.Cause(
             fence: host.phase == .fenced && host.isStorageLive ? host.lastFence : nil,
             removal: host.standing == .member ? nil : host.removedFor

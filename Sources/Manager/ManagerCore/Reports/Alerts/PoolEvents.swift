@@ -19,7 +19,7 @@ struct PoolEvents: Sendable {
     private var hosts = HostEvents()
     private var losses = LostHosts()
     private var isFirst = true
-    private var ledgerCount: UInt64 = 0
+    private var historyCount: UInt64 = 0
 
     /// The alerts about lost hosts that have not returned; nil if this host cannot judge the pool.
     var standing: [PoolAlert]? { isFirst ? nil : losses.alerts }
@@ -36,7 +36,7 @@ struct PoolEvents: Sendable {
             self = PoolEvents()
             return []
         }
-        let events = hosts.update(status) + lostHosts(liveset, record, view) + ledgerEvents(record)
+        let events = hosts.update(status) + lostHosts(liveset, record, view) + historyEvents(record)
         losses.update(events, status, record)
         defer { isFirst = false }
         return (isFirst ? [] : events) + dropOfPlan(outlook, now)
@@ -70,9 +70,9 @@ struct PoolEvents: Sendable {
         }
     }
 
-    private mutating func ledgerEvents(_ record: PoolRecord) -> [PoolAlert] {
-        defer { ledgerCount = record.ledger.count }
-        return record.ledger.entries.reversed().prefix { $0.number > ledgerCount }
+    private mutating func historyEvents(_ record: PoolRecord) -> [PoolAlert] {
+        defer { historyCount = record.history.count }
+        return record.history.entries.reversed().prefix { $0.number > historyCount }
             .compactMap { line in
                 let kind = line.event.flatMap(EventKind.init)
                 return kind.map { PoolAlert($0, line.vm, "\(line.vm): \(line.text)") }
@@ -94,7 +94,7 @@ struct PoolEvents: Sendable {
             !present.isBroken, !former.isBroken, present.most < former.most,
             former.most - present.most > former.wanted - present.wanted
         else { return [] }
-        let why = outlook.answer.breach.map { ": \($0.sentence)" } ?? ""
+        let why = outlook.answer.breach.map { ": \($0.message)" } ?? ""
         let text = "the pool can tolerate \(present.most) host failures, before it was \(former.most)\(why)"
         return [PoolAlert(.planDropped, "", text)]
     }

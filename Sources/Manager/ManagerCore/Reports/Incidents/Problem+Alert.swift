@@ -14,10 +14,10 @@ extension Problem {
             subject: alert.subject,
             level: level,
             title: alert.subject.isEmpty ? words : "\(alert.subject) \(words)",
-            sentence: alert.condition?.message() ?? alert.sentence
+            message: alert.condition?.message() ?? alert.message
         )
         remedy = (alert.condition ?? Condition(.hostAbsent, .host(alert.subject))).remedy
-        if alert.kind == .condition { title = String(sentence.prefix(100)) }
+        if alert.kind == .condition { title = String(message.prefix(100)) }
     }
 
     /// The kinds of alerts that are problems: the name in the runbook and the shipped rules, and the title.
