@@ -1,5 +1,5 @@
 // swift-tools-version: 6.2
-// docs/internals/architecture.md explains the folders and layers. TidyTests checks the import rules.
+// docs/internals/architecture.md explains the directories and layers. TidyTests checks the import rules.
 import PackageDescription
 
 /// Deliberate breakages of the protocol, which the simulator can switch on; scripts/quick.sh asks for them.
@@ -80,12 +80,12 @@ func program(_ path: String, _ needs: [Target.Dependency]) -> Target {
     )
 }
 
-func tests(_ folder: String, _ needs: [Target.Dependency]) -> Target {
+func tests(_ directory: String, _ needs: [Target.Dependency]) -> Target {
     .testTarget(
-        name: folder + "Tests",
+        name: directory + "Tests",
         dependencies: needs,
-        path: "Tests/" + folder,
-        swiftSettings: settings(folder + "Tests")
+        path: "Tests/" + directory,
+        swiftSettings: settings(directory + "Tests")
     )
 }
 

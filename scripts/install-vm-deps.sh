@@ -100,6 +100,8 @@ fetch_xen() {
 
 main() {
     local missing=() package failed=0
+    command -v apt-get >/dev/null ||
+        fail "this system has no apt. The cases on emulated machines need Debian's kernels and these Debian packages: ${packages[*]}"
     for package in "${packages[@]}"; do is_installed "$package" || missing+=("$package"); done
     if [ "${#missing[@]}" -gt 0 ]; then
         [ "$check_only" != --check ] || { say "missing: ${missing[*]}"; failed=1; }

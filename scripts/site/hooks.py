@@ -50,8 +50,6 @@ def on_page_markdown(markdown, page, config, files):
             return f"[{text}]({config.repo_url}/blob/HEAD/{path}{anchor})"
         return f'<abbr title="{path} in the source tree">{text}</abbr>'
 
-    if name == "reference/settings.md" and PROGRAMS:
-        return reference()
     if name == "internals/decisions/index.md":
         markdown += decisions()
     # GitHub nests the content of a list item by two or three spaces. Python-Markdown needs four.
