@@ -9,9 +9,7 @@ struct StallLog {
     private(set) var untaken: [GuestStall] = []
     private var number: Int64 = 0
 
-    /// The shortest pause or crash that is recorded here, in seconds.
-    ///
-    /// A snapshot pauses a guest for a moment, and a master has usually recorded a crash by then.
+    /// The shortest pause that is recorded, in seconds; a snapshot pauses a guest for a moment.
     private static let shortestPause: Int64 = 2
     private static let limit = 1024
 
@@ -27,8 +25,7 @@ struct StallLog {
     mutating func lasts(_ found: GuestStall, now: Int64) {
         var stall = open[found.orderID] ?? found
         if found.cause == .isolated, stall.cause == .diskLost { (stall.cause, stall.number) = (.isolated, 0) }
-        let mayBeBrief = stall.cause == .paused || stall.isAfterEnd == true
-        if stall.number == 0, !mayBeBrief || now - stall.began.latest >= Self.shortestPause {
+        if stall.number == 0, stall.cause != .paused || now - stall.began.latest >= Self.shortestPause {
             publish(&stall, now)
         }
         open[found.orderID] = stall
