@@ -253,7 +253,10 @@ final class MirrorController: LoopPart {
 
     /// Whether the master has yet to release the VM from this host's former incarnation, and restart it.
     private func isOfFormerIncarnation(_ vm: VMEntry) -> Bool {
-        guard let liveset = view.liveset, liveset.poolState == .active, vm.desired.isOn else { return false }
+        // A host that has not joined yet shows the pool as enabling.
+        guard let liveset = view.liveset, liveset.poolState != .disabled, vm.desired.isOn else {
+            return false
+        }
         return vm.startOrders.contains { $0.host == liveset.own && $0.number != liveset.ownNumber }
     }
 
