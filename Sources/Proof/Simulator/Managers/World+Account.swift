@@ -57,9 +57,10 @@ extension World {
 
     /// Notes the VMs that have just stopped working, for `cause`, or have begun to; nil is a wanted stop.
     func trackOutages(_ cause: VMOutage.Cause?) {
+        let machines = hosts + clones
         for (index, name) in vmNames.enumerated() {
             let bit = UInt64(1) << UInt64(index)
-            let place = hosts.first {
+            let place = machines.first {
                 $0.guests & bit != 0 && $0.gate?.isClosed != true
                     && $0.hypervisor?.hungServers.contains(name) != true
             }

@@ -89,6 +89,7 @@ extension World {
 
     private func isCertified(_ host: SimulatedHost) -> Bool {
         host.run?.isFencing == true || !isInstalled(host) || oracle.claimedDead[host.index.row]
+            || certificates.contains { $0.host == host.index && $0.number == host.number }
     }
 
     /// Notes what a write has told the pool.
