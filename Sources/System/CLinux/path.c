@@ -264,6 +264,13 @@ static int move(const char *from, const char *to, unsigned flags) {
     return end(&old, end(&new, error));
 }
 
+int hf_open_program(int pid) {
+    char link[32];
+    snprintf(link, sizeof link, "/proc/%d/exe", pid);
+    int fd = open(link, flags_of(HF_READ));
+    return fd < 0 ? -errno : fd;
+}
+
 int hf_rename(const char *from, const char *to) { return move(from, to, 0); }
 int hf_exchange(const char *one, const char *other) { return move(one, other, RENAME_EXCHANGE); }
 

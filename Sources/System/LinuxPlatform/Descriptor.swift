@@ -35,6 +35,13 @@ package struct Descriptor: ~Copyable, Sendable {
         return Descriptor(owning: number)
     }
 
+    /// Opens the file that a process runs, for reading; `open` refuses that link for another account.
+    package static func openProgram(of pid: Int32) throws(SystemError) -> Descriptor {
+        let number = hf_open_program(pid)
+        guard number >= 0 else { throw SystemError("open", "/proc/\(pid)/exe", result: number) }
+        return Descriptor(owning: number)
+    }
+
     /// Creates a file in place of whatever has its name; a link there is removed, not followed.
     package static func replace(_ path: String, permissions: UInt32 = 0o600) throws(SystemError) -> Descriptor
     {

@@ -15,7 +15,7 @@ extension Emulator {
             guard target?.hasSuffix(" (deleted)") == true, let inode = try? FileStatus.of(path).inode else {
                 return
             }
-            found[process] = known[process] ?? byInode[inode] ?? Emulator.version(inProgram: path)
+            found[process] = known[process] ?? byInode[inode] ?? Emulator.version(of: process.pid)
             byInode[inode] = found[process]
         }
     }
@@ -23,12 +23,13 @@ extension Emulator {
     /// Finds the text that `--version` prints.
     ///
     /// The file is never run: a guest could have chosen it.
-    private static func version(inProgram path: String) -> [Int]? {
+    private static func version(of pid: Int32) -> [Int]? {
         let mark = Array("QEMU emulator version ".utf8)
-        guard let file = try? Descriptor.open(path, .read) else { return nil }
+        guard let file = try? Descriptor.openProgram(of: pid) else { return nil }
         for offset in stride(from: 0, to: 256 * chunkBytes, by: chunkBytes) {
             // The chunks overlap, so that the text is whole in one of them.
-            guard let bytes = try? file.read(chunkBytes + 64, at: offset, path: path), !bytes.isEmpty else {
+            guard let bytes = try? file.read(chunkBytes + 64, at: offset, path: "program"), !bytes.isEmpty
+            else {
                 break
             }
             var rest = bytes[...]
