@@ -41,6 +41,7 @@ nav:
           - how-to/storage.md
           - how-to/watchdogs.md
           - how-to/networks.md
+          - how-to/selinux.md
           - how-to/pool.md
           - how-to/pool-of-two.md
           - how-to/choose-times.md
@@ -77,6 +78,7 @@ nav:
       - reference/libvirt.md
       - reference/metrics.md
       - reference/scripts.md
+      - reference/systems.md
       - reference/stability.md
       - reference/assumptions.md
       - SECURITY.md

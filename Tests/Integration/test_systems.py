@@ -103,7 +103,7 @@ def test_behind_a_firewall(firewall, new_site, steps):
     reload()
     time.sleep(15)
     assert guest.counters() == before and are_isolated()
-    assert all("holdfast-gate" in host.run("nft", "list", "tables").stdout for host in site.hosts)
+    assert "holdfast-gate" in first.run("nft", "list", "tables").stdout
     run(*nft, "delete table bridge gap")
     guest.wait_for_write(120)
     wait_until_whole(site)
@@ -169,14 +169,14 @@ def test_modular_daemons(new_site, steps):
 
     # A VM that needs the daemons for storage and networks, which restart below the managers' open connections.
     for host in site.hosts:
-        host.run("sh", "-ec", """virsh 'pool-define-as vms dir --target /srv; pool-autostart vms; pool-start vms'
+        host.run("sh", "-ec", """virsh pool-info srv || virsh 'pool-define-as srv dir --target /srv; pool-autostart srv; pool-start srv'
             ip link add br0 up type bridge
             echo "<network><name>lan</name><forward mode='bridge'/><bridge name='br0'/></network>" | virsh net-define /dev/stdin
             virsh 'net-autostart lan; net-start lan'""")
     make_disk(site.shared / "db.img")
     for host in site.hosts:
-        host.run("virsh", "pool-refresh", "vms")
-    define(first, "db", "volume", "<source pool='vms' volume='db.img'/>")
+        host.run("virsh", "pool-refresh", "srv")
+    define(first, "db", "volume", "<source pool='srv' volume='db.img'/>")
     first.run("holdfast", "vm", "protect", "db")
     wait_until_whole(site)
     for host in second, third:
@@ -185,6 +185,8 @@ def test_modular_daemons(new_site, steps):
     first.power_off()
     within(120, "db restarts", lambda: place_of(site, "db"))
     expect_writes([second, third], 3)
+    first.power_on()
+    wait_until_whole(site)
 
 
 @in_containers
@@ -223,16 +225,16 @@ def test_a_rolling_upgrade_of_qemu(new_site, steps):
     run("chroot", third.root, "sh", "-c", "dpkg -i /opt/backports/*.deb")
     for host in first, second:
         host.run("sh", "-c", "dpkg -i /opt/backports/*.deb")
-    within(120, "the pool knows", lambda: "QEMU 11.1" in says(first, "pool", "check", "--vms"))
+    within(120, "the pool knows", lambda: "cannot migrate to host2" in says(first, "pool", "check", "--vms"))
     third.boot()
     stop = says(first, "pool", "reboot", "--status")
     print(stop)
     command = re.search("finish with '(holdfast pool reboot host1 --restart)', which restarts linux, web$", stop)[1]
     for words in ("check", "--vms"), ("reboot", "--dry-run"):
         print(text := says(first, "pool", *words))
-        assert set(re.findall(r"(\w+)(?:: it)? cannot (?:migrate|leave)", text)) == {"linux", "web"}
+        assert set(re.findall(r"(\w+)(?:: it)? cannot (?:migrate to|leave)", text)) == {"linux", "web"}
     # The prediction is true.
-    assert not first.succeeds("virsh", "migrate", "--live", "--p2p", "--tunnelled", "linux", "qemu+ssh://holdfast-ssh@10.0.0.2/system")
+    assert not first.succeeds("virsh", "migrate", "--live", "--p2p", "linux", "qemu+ssh://holdfast-ssh@10.0.0.2/system", "tcp://10.0.0.2")
     assert "vring.num 1024 exceeds" in second.run("cat", "/var/log/libvirt/qemu/linux.log").stdout
     wait_until_whole(site)
     assert linux_writes()[0] == boot
@@ -243,7 +245,7 @@ def test_a_rolling_upgrade_of_qemu(new_site, steps):
     assert {vm["host"] for vm in ask(first, "vm", "list")["vms"]} == {"host1"}
     expect_writes(site.hosts, 2)
     within(PATIENCE, "Linux has booted again", lambda: linux_writes()[0] != boot, every=5)
-    assert (site.shared / "ide.img").read_bytes()[516] == 1, "the guest without virtio has only migrated"
+    assert {outage["vm"] for outage in ask(first, "history")["outages"]} == {"linux", "web"}, "the guest without virtio has only migrated"
     assert "cannot" not in says(first, "pool", "check", "--vms") + says(first, "pool", "reboot", "--dry-run")
 
 

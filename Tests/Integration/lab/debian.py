@@ -181,6 +181,8 @@ def modular_system(root):
         shutil.copy(file, root / ("usr/lib/systemd/system" if file.suffix else "usr/sbin"))
     inside(root, "bash", "-ec", f"""old=$(echo libvirtd{{.service,.socket,-ro.socket,-admin.socket}}); systemctl disable $old; systemctl mask $old
         rm /usr/sbin/libvirtd; systemctl enable virtqemud.service {MODULAR_DAEMONS}.socket""")
+    # Without a URI, Debian's client library looks only for libvirtd.
+    (root / "etc/libvirt/libvirt.conf").write_text('uri_default = "qemu:///system"\n')
 
 
 @cached

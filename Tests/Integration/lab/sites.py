@@ -214,6 +214,9 @@ class SELinuxSite(MachineSite):
 
     needs, system = (*Bench.needs, "debootstrap", "mke2fs"), staticmethod(selinux_system)
 
+    def calm_down(self):
+        """Their processors are not emulated."""
+
     def adapt(self, root):
         run("cp", "-a", kernel_folder("uml") / "lib/modules", root / "usr/lib")
         # The shell gets the context and the terminal of a login by root.
