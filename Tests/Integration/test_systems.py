@@ -9,7 +9,7 @@ import time
 
 import pytest
 
-from lab import run, within
+from lab import expect, happens, run, within
 from lab.bare import token_in
 from lab.counting_guest import define, emulator_of, make_disk
 from lab.debian import backports_system, firewalled_system, modular_system, old_libvirt_system
@@ -257,7 +257,9 @@ def test_selinux_enforcing(new_pool, software, steps):
         return {tuple(re.findall(r"(?:context=\w+:\w+:|tclass=)(\w+)", line)): line for line in lines}
 
     def findings(host):
-        return set(re.findall("no-selinux-module|selinux-boolean|no-hook|no-migration", says(host, "pool", "check")))
+        found = dict(re.findall("(no-selinux-module|selinux-boolean|no-hook|no-migration) (.*?) consequence:", says(host, "pool", "check")))
+        print(found)
+        return set(found)
 
     site = new_pool(kind=SELinuxSite).start(software)
     first, second, third = site.hosts
@@ -274,7 +276,7 @@ def test_selinux_enforcing(new_pool, software, steps):
     follow_the_readme(site, steps[3:])
     migrate_over_ssh(site)
     assert ":svirt_t:" in first.run("ps", "-o", "label=", "-C", "qemu-system-x86").stdout
-    assert not findings(second)
+    expect(happens(120, lambda: not findings(second), every=5), "the hook works, and each host reaches the others")
     first.run("sh", "-c", "virsh dumpxml --migratable web >/srv/web.xml")
     assert "Hook script execution failed" in second.run("virsh", "create", "/srv/web.xml", check=False).stdout
 
@@ -291,7 +293,8 @@ def test_selinux_enforcing(new_pool, software, steps):
     for host in first, third:
         assert host.run("getenforce").stdout == "Enforcing"
         found |= denials(host)
-    assert not [line for kind, line in found.items() if kind not in usual or "holdfast" in line]
+    unusual = [line for kind, line in found.items() if kind not in usual or "holdfast" in line]
+    expect(not unusual, "\n".join(["Holdfast causes no denial", *unusual]))
 
     third.run("sh", "-ec", f"{PACKAGE_STEP} unload-policy; setsebool virt_use_nfs off")
     assert {"no-selinux-module", "selinux-boolean"} <= findings(first)

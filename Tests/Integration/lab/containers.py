@@ -46,7 +46,8 @@ class Host:
         self.folder, self.netns = site.work / self.name, f"hfc-{site.name}-{number}"
         self.root, self.cgroup = self.folder / "root", site.cgroup / self.name
         self.container = None
-        self.cut_at = self.powered_at = 0
+        # The parts of hardware.log in which it had power.
+        self.powered = [slice(0, None)]
 
     def __repr__(self):
         return self.name
@@ -128,18 +129,18 @@ class Host:
     def was_reset(self):
         """The stand-in for its watchdog counts on while the host has no power, so that time is left out."""
         text = (self.folder / "log/hardware.log").read_text()
-        return "event reset" in text[:self.cut_at] + text[len(text) if self.powered_at is None else self.powered_at:]
+        return any("event reset" in text[part] for part in self.powered)
 
     def log_length(self):
         return len((self.folder / "log/hardware.log").read_text())
 
     def power_off(self):
-        self.cut_at, self.powered_at = self.log_length(), None
+        self.powered[-1] = slice(self.powered[-1].start, self.powered[-1].stop or self.log_length())
         run("ip", "-n", self.site.switch, "link", "set", self.name, "down")
         (self.cgroup / "cgroup.kill").write_text("1")
 
     def power_on(self):
-        self.powered_at = self.log_length()
+        self.powered.append(slice(self.log_length(), None))
         run("ip", "-n", self.site.switch, "link", "set", self.name, "up")
         self.boot()
 
