@@ -115,7 +115,12 @@ extension Engine {
             if lifecycle == .member && isVouchable(host) && record.isWithinGrace(at: now, timing) {
                 slot.vouches[host] = record.newest.number
             }
-            if adopted.entries[host].standing != .member && !mutation.agesUnstated {
+            // A host that withdraws shows a view that it has not adopted, and may have promised until then.
+            let isLeftOut =
+                adopted.entries[host].standing != .member
+                || !showsAdoptedView && known.entries[host].standing != .member
+                    && !mutation.agesOfAdoptedView
+            if isLeftOut && !mutation.agesUnstated {
                 slot.grantAges[host] = grantAge(host, now: now)
             }
         }

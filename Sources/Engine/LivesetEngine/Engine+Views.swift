@@ -23,9 +23,9 @@ extension Engine {
     private var isComingBack: Bool { adopted.state == .enabling && !watchdog.isOpen }
 
     /// The newest view that binds this host: the one it adopted or, for a non-member, the one it read.
-    var shownEpoch: Epoch {
-        lifecycle.isBound || lifecycle == .fencing || lifecycle == .disabled ? adopted.epoch : known.epoch
-    }
+    var shownEpoch: Epoch { showsAdoptedView ? adopted.epoch : known.epoch }
+
+    var showsAdoptedView: Bool { lifecycle.isBound || lifecycle == .fencing || lifecycle == .disabled }
 
     /// Processes a decided view from the disk or from a heartbeat.
     mutating func learn(_ view: View, now: MonotonicInstant, into orders: inout Orders) {

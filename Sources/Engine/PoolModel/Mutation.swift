@@ -42,6 +42,8 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case departureUnseen
         /// [DEAD-1] No slot states the age of its promises to hosts that left.
         case agesUnstated
+        /// [DEAD-1] A host that withdraws states no age for the hosts that were removed with it.
+        case agesOfAdoptedView
         /// [DEAD-1] A run does not count its own start as a grant to everyone.
         case ownStartNoGrant
         /// [DEAD-1] The evidence time E has no term for the certifier's own promises.

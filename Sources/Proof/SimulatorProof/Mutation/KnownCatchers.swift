@@ -11,6 +11,7 @@
             case .vouchersIgnored: .template("last-grant", seed: 1)
             case .departureUnseen: .template("last-grant", seed: 1)
             case .agesUnstated: .template("last-grant", seed: 2)
+            case .agesOfAdoptedView: .template("voucher-withdraws", seed: 4)
             case .ownStartNoGrant: .template("voucher-crashes", seed: 3)
             case .ownPromiseIgnored: .template("only-grant", seed: 1)
             case .certifierStartIgnored: .equivalent

@@ -47,7 +47,7 @@
             case .restartWithoutCertificate, .certificateOfEarlierIncarnation: "SAFE-1"
             case .deadAfterGraceAndHalfW, .deadAfterGraceAndW, .feedUnchecked, .longOverUnnoticed: "TIME-1"
             case .inheritedUnread, .largerTimesAtOnce: "LEASE-G"
-            case .readIssuedTooEarly, .vouchersIgnored, .departureUnseen, .agesUnstated,
+            case .readIssuedTooEarly, .vouchersIgnored, .departureUnseen, .agesUnstated, .agesOfAdoptedView,
                 .ownStartNoGrant, .ownPromiseIgnored, .certifierStartIgnored, .certifierAdoptionIgnored,
                 .gapIgnored, .repeatsIgnored, .slotChangeNoNews, .tornSlotNoNews:
                 "DEAD-1"

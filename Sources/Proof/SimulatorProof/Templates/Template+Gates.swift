@@ -23,6 +23,21 @@ extension Template {
             world.run(for: .seconds(30))
             stage.mend(world)
         },
+        Template("voucher-withdraws", "an empty host returns during a removal of two, and promises first") {
+            stage in
+            let made = stage.gatedPool {
+                $0.hosts.empty = HostSet(HostIndex(0))
+                $0.storage.latency = .milliseconds(50)...TimeSpan.milliseconds(120)
+            }
+            guard let (world, _) = made else { return }
+            for host in 0...1 { world.silenceNetwork(of: host) }
+            world.cutStorage(of: 0)
+            world.failStorage(of: 1)
+            world.run(for: stage.chance.span(.seconds(5), .seconds(5.8)))
+            world.plug(0)
+            world.run(for: .seconds(15))
+            stage.mend(world)
+        },
         Template("gated-storage-returns-last", "the hosts open their gates on each other's word") { stage in
             guard let (world, _) = stage.gatedPool() else { return }
             world.limitFences(to: 0)
