@@ -257,7 +257,9 @@ def test_selinux_enforcing(new_pool, software, steps):
         return {tuple(re.findall(r"(?:context=\w+:\w+:|tclass=)(\w+)", line)): line for line in lines}
 
     def findings(host):
-        found = dict(re.findall("(no-selinux-module|selinux-boolean|no-hook|no-migration) (.*?) consequence:", says(host, "pool", "check")))
+        text = says(host, "pool", "check", "--color", "never")
+        assert "softdog" in text, text
+        found = dict(re.findall("(no-selinux-module|selinux-boolean|no-hook|no-migration)(.{0,200})", text.replace(" warning ", "\n")))
         print(found)
         return set(found)
 

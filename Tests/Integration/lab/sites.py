@@ -225,6 +225,8 @@ class SELinuxSite(MachineSite):
                                             "exec runcon unconfined_u:unconfined_r:unconfined_t:s0-s0:c0.c1023 sh /etc/lab-login\n")
         (root / "etc/modules-load.d/lab.conf").write_text("softdog\n")
         (root / "etc/fstab").write_text("10.0.0.10:/disks/vms /srv nfs vers=4.1 0 0\n")
+        # Otherwise each start takes 23 s on this kernel (findings/libvirt-asks-for-each-cpu-feature.sh).
+        (root / "etc/libvirt/qemu.conf").write_text('capability_filters = ["cpu-unavailable-features"]\n')
         # These machines have no firmware that could give them a UUID.
         (root / "etc/libvirt/libvirtd.conf").write_text('host_uuid_source = "machine-id"\n')
         inside(root, "sh", "-ec", """depmod $(ls /usr/lib/modules)
