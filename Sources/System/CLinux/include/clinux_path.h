@@ -9,8 +9,8 @@ enum { HF_UNTRUSTED = 1000 };
 
 /* `how` is a set of HF_READ and the like. */
 int hf_open(const char *path, unsigned how, unsigned mode);
-/* Opens for reading the file that a process runs, also one of another account. That account may have chosen the
-   file, but it is a regular one. */
+/* Opens for reading the file that a process runs, also one of another account. That account may have
+   chosen the file, but it is a regular one. */
 int hf_open_program(int pid);
 
 /* These act on the last name itself, also if it is a link. */
