@@ -280,6 +280,11 @@ struct VMProtect: RequestCommand {
         }
         try awaitChecks(of: uuids)
         var (after, check) = try settledReports(on: uuids)
+        // A VM is at risk until its firmware state is copied, which hides that its checks are pending.
+        if after.vms.contains(where: { uuids.contains($0.uuid) && $0.protection == .unverified }) {
+            try awaitChecks(of: uuids)
+            (after, check) = try settledReports(on: uuids)
+        }
         check.findings += after.conditions
         outcome.vms = after.vms.filter { uuids.contains($0.uuid) }
         let names = Set(outcome.vms.map(\.name))
