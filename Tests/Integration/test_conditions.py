@@ -75,5 +75,5 @@ def test_a_vm_that_is_down_and_an_acknowledged_warning(pool):
     assert code not in pool.holdfast("pool", "check", check=False).stdout
     Guest(pool, "broken", "<interface type='bridge'><source bridge='none'/></interface>").enter()
     pool.holdfast("vm", "start", "broken", "--no-wait")
-    result = wait_for(60, "status names the VM", lambda: pool.refuses("not known to run", "status"))
+    result = wait_for(60, "status names the VM", lambda: pool.refuses("broken should run", "status"))
     assert result.returncode == 3, result.stdout
