@@ -89,7 +89,9 @@ extension World {
 
     private func isCertified(_ host: SimulatedHost) -> Bool {
         host.run?.isFencing == true || !isInstalled(host) || oracle.claimedDead[host.index.row]
-            || certificates.contains { $0.host == host.index && $0.number == host.number }
+            // Only an isolated host is still a member after its certificate.
+            || host.phase == .member
+                && certificates.contains { $0.host == host.index && $0.number == host.number }
     }
 
     /// Notes what a write has told the pool.
