@@ -154,7 +154,7 @@ def test_emergency(pool):
     expect(pool.query("lab3")["master"] == ["lab1"], "a disarmed coordinator keeps the lock, even without VMs")
     pool.xe("toolstack-restart", on="lab1")
     pool.wait_for_xapi("lab1")
-    pool.cli("lab1", "why", "lab1", code=69, says="ALARM: HA went off")
+    pool.cli("lab1", "why", "lab1", code=69, says="ALARM: HA was on, but this host has not joined again")
     pool.cli("lab3", "why", "lab1", code=3, says="ALARM: XAPI has switched HA off")
     for _ in range(2):
         pool.cli("lab3", "xapi", "status", "--alert", code=3)
