@@ -163,8 +163,9 @@ PLAYED = {
 }
 # These make a pool, so they begin with bare hosts.
 MAKING = ["pool: Make a pool", "storage: Create it", "pool: Make a pool again"]
-# test_systemd.py plays the first, because a reboot needs systemd. test_mirrors.py and test_standby_checks.py play the others.
-ELSEWHERE = ["maintenance: Patch day", "mirrors: Split brain", "mirrors: Encrypt the link", "backups: Restore a VM", "backups: Restore a share"]
+# test_systemd.py plays the first, because a reboot needs systemd. test_mirrors.py, test_standby_checks.py and test_systems.py play the others.
+ELSEWHERE = ["maintenance: Patch day", "mirrors: Split brain", "mirrors: Encrypt the link", "backups: Restore a VM", "backups: Restore a share",
+             "selinux: Run with SELinux"]
 
 
 def test_no_procedure_is_forgotten():
