@@ -265,7 +265,7 @@ def test_reboot(pool):
         guest.wait_until_running(besides="lab1")
         guest.counts_on()
     expect(len(set(mover.records.values())) == 1, "the first was never restarted")
-    waiter.says("waits until lab1 has booted")
+    waiter.says("waits until lab1 is back")
     pool.heal()
     waiter.wait_until_running()
     expect(waiter.host == "lab1", "the last starts where it was")
