@@ -6,12 +6,14 @@
 # HOLDFAST_TEST_UNTIL (seconds since 1970) is when the run must end. A step that has not ended by then fails.
 # HOLDFAST_TEST_ONLY (a regular expression) selects steps by name.
 
-steps_names=() steps_minutes=() steps_commands=() steps_yields=() steps_places=() steps_spare=() steps_stage=0 steps_lane=0
+steps_names=() steps_minutes=() steps_commands=() steps_yields=() steps_places=() steps_spare=() steps_conditional=()
+steps_stage=0 steps_lane=0 steps_blocked=
 steps_logs=${SCRATCH:-.build}-logs/$(basename "$0" .sh)
 rm -rf "$steps_logs" && mkdir -p "$steps_logs" || exit 1
 : >"$steps_logs/summary"
 
-# step MINUTES NAME COMMAND [ARGUMENT...]: adds a step after the previous one. It fails when it takes longer than MINUTES.
+# step MINUTES NAME COMMAND [ARGUMENT...]: adds a step after the previous one. It fails when it takes longer than MINUTES,
+# unless that is 0.
 # While `steps_yield` is a number, steps run with the lowest priority, and MINUTES is multiplied by that number.
 step() {
     [[ $2 =~ ${HOLDFAST_TEST_ONLY:-} ]] || return 0
@@ -25,6 +27,9 @@ meanwhile() { steps_lane=$((steps_lane + 1)); }
 
 # afterwards: the following steps wait for all earlier ones.
 afterwards() { steps_stage=$((steps_stage + 1)) steps_lane=0; }
+
+# if_all_passed: the following steps are skipped if an earlier one has failed.
+if_all_passed() { afterwards; steps_conditional[steps_stage]=yes; }
 
 # in_spare_time MINUTES: the following steps are not required. Each begins only if that much time is left.
 in_spare_time() { afterwards; steps_spare[steps_stage]=$(($1 * 60)); }
@@ -53,6 +58,7 @@ steps_run() {
     left=$((${HOLDFAST_TEST_UNTIL:-9999999999} - $(date +%s)))
     local needed=${steps_spare[${steps_places[$1]% *}]:-}
     if [ -n "$needed" ] && [ "$left" -lt "$needed" ]; then skip "$name" "this run has no time left for it"; return; fi
+    if [ -n "$steps_blocked" ]; then skip "$name" "an earlier step has failed"; return; fi
     [ "$left" -gt 0 ] || { echo "FAILED   $name: this run has no time left" >>"$steps_logs/summary"; return; }
     steps_say "step $(($1 + 1)) of ${#steps_names[@]}: $name"
     # With autogroups, `nice` counts only within a session.
@@ -86,6 +92,7 @@ finish() {
     local stage lanes lane status=0 expected
     expected=$(($(wc -l <"$steps_logs/summary") + ${#steps_names[@]}))
     for stage in $(seq 0 "$steps_stage"); do
+        if [ -n "${steps_conditional[stage]:-}" ] && grep -q '^FAILED' "$steps_logs/summary"; then steps_blocked=yes; fi
         lanes=()
         for lane in 0 1 2; do
             steps_run_lane "$stage" "$lane" &

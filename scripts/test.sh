@@ -11,7 +11,8 @@ programs=${SCRATCH:-.build}-quick/release
 export HOLDFAST_SCOPE=test
 
 # The build has no time limit. Those below only end a step that hangs.
-scripts/quick.sh build --build-tests || exit 1
+HOLDFAST_TEST_ONLY='' step 0 "build (some minutes the first time)" scripts/quick.sh build --build-tests
+if_all_passed
 step 60 "unit tests" scripts/quick.sh test --skip-build
 # glibc overwrites freed memory, so that a use of it crashes.
 step 30 "short swarm with managers" env MALLOC_PERTURB_=165 "$programs/holdfast-sim" swarm --managers --seeds 1..12 \
