@@ -91,7 +91,7 @@ packaging/licences.sh %{binaries} >third-party-notices
 for part in ceph cockpit; do sed 's|^|/|' packaging/debian/holdfast-$part.install >$part.files; done
 packaging/unclaimed.sh %{buildroot} packaging/debian/holdfast-*.install >unclaimed
 sed 's|^|/|; s|^/etc/ssh/|%%config(noreplace) &|; s|^/etc/ufw/|%%config(noreplace) &|; s|^/etc/holdfast/|%%config(noreplace) &|; s|/man/man.*|&*|' unclaimed >main.files
-# The package also owns the folders that have its name.
+# The package also owns the directories that have its name.
 (cd %{buildroot} && find . -type d -path '*holdfast*' ! -path '*/cockpit/*' -printf '%%%%dir /%%P\n') >>main.files
 
 %check

@@ -3,7 +3,7 @@
 #
 # usage: scripts/install.sh install|uninstall BINARIES DESTDIR PREFIX SYSCONFDIR
 #   UNIT_DIRECTORY   where the systemd units go; default PREFIX/lib/systemd/system
-#   ZSH_FOLDER       the folder for completions in PREFIX/share/zsh; default site-functions
+#   ZSH_DIRECTORY       the directory for completions in PREFIX/share/zsh; default site-functions
 #   KEEP_SYMBOLS     if set, the programs are not stripped, so that a package can split off their symbols
 #
 # This is the only list of files: the Debian and RPM packages are made from what it installs (docs/how-to/packages.md).
@@ -15,7 +15,7 @@ cd "$(dirname "$0")/.."
 verb=${1:?}; binaries=${2:?}; destdir=${3-}; prefix=${4:?}; sysconfdir=${5:?}
 root=$destdir$prefix
 system_programs=(holdfastd holdfast-manager)
-units_folder=$destdir${UNIT_DIRECTORY:-$prefix/lib/systemd/system}
+units_directory=$destdir${UNIT_DIRECTORY:-$prefix/lib/systemd/system}
 install_program=(install -m 755)
 [ -n "${KEEP_SYMBOLS:-}" ] || install_program+=(-s)
 sample=$destdir$sysconfdir/holdfast/holdfast.toml.sample
@@ -30,7 +30,7 @@ firewalld_service=$destdir/etc/firewalld/services/holdfast.xml
 completion_path() {  # SHELL
     case $1 in
         bash) printf '%s' "$root/share/bash-completion/completions/holdfast" ;;
-        zsh) printf '%s' "$root/share/zsh/${ZSH_FOLDER:-site-functions}/_holdfast" ;;
+        zsh) printf '%s' "$root/share/zsh/${ZSH_DIRECTORY:-site-functions}/_holdfast" ;;
         fish) printf '%s' "$root/share/fish/vendor_completions.d/holdfast.fish" ;;
     esac
 }
@@ -63,12 +63,12 @@ install_completions() {
 
 install_files() {
     local file
-    install -d "$units_folder"
+    install -d "$units_directory"
     for file in systemd/*.service systemd/*.timer; do
         [ -f "$file" ] || continue
         sed "s|/usr/local/sbin/|$prefix/sbin/|g; s|/usr/sbin/|$prefix/sbin/|g; s|=/usr/bin/holdfast|=$prefix/bin/holdfast|g" "$file" \
-            >"$units_folder/$(basename "$file")"
-        chmod 644 "$units_folder/$(basename "$file")"
+            >"$units_directory/$(basename "$file")"
+        chmod 644 "$units_directory/$(basename "$file")"
     done
     for file in systemd/tmpfiles.d/*.conf; do
         [ -f "$file" ] || continue
@@ -119,7 +119,7 @@ remove_files() {
     rm -f "$root/bin/holdfast"
     for shell in bash zsh fish; do rm -f "$(completion_path "$shell")"; done
     for program in "${system_programs[@]}"; do rm -f "$root/sbin/$program"; done
-    for file in systemd/*.service systemd/*.timer; do rm -f "$units_folder/$(basename "$file")"; done
+    for file in systemd/*.service systemd/*.timer; do rm -f "$units_directory/$(basename "$file")"; done
     for file in systemd/tmpfiles.d/*.conf; do rm -f "$root/lib/tmpfiles.d/$(basename "$file")"; done
     rm -rf "$root/share/cockpit/holdfast" "$root/share/holdfast/sos"
     rmdir "$root/share/holdfast" 2>/dev/null || true

@@ -207,8 +207,8 @@ class BareCephPool(CephPool):
 
 
 @pytest.mark.pool(kind=BareCephPool)
-def test_each_mistake_names_the_command_that_mends_it(pool):
-    def mend(pattern):
+def test_each_mistake_names_the_command_that_repairs_it(pool):
+    def repair(pattern):
         result = run(*pool.create_command(), check=False)
         print(result.stdout)
         advice = re.search(pattern, " ".join(result.stdout.split()))
@@ -217,12 +217,12 @@ def test_each_mistake_names_the_command_that_mends_it(pool):
 
     key = run("ceph-authtool", "--gen-print-key").stdout.split()[-1]
     (pool.conf.parent / "ceph.client.libvirt.keyring").write_text(f"[client.libvirt]\nkey = {key}\n")
-    mend(r"ceph auth get client.libvirt -o [^']+")
+    repair(r"ceph auth get client.libvirt -o [^']+")
     pool.ceph("osd pool delete", pool="rbd", pool2="rbd", yes_i_really_really_mean_it=True)
-    mend(r"ceph osd pool create [^']+")
+    repair(r"ceph osd pool create [^']+")
     for mon, osd in ("profile rbd", "profile rbd pool=other"), ("allow r", "profile rbd"):
         pool.ceph("auth caps", entity="client.libvirt", caps=["mon", mon, "osd", osd])
-        mend(r"ceph auth caps client.libvirt( \w+ '[^']+')+")
+        repair(r"ceph auth caps client.libvirt( \w+ '[^']+')+")
     pool.create()
 
 

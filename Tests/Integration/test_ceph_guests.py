@@ -154,7 +154,7 @@ def test_blocklisted_emulator(pool):
 
 @APART
 def test_disk_checks(pool):
-    """Each flaw is found while the VM runs, with the command that mends it, and none ends the guest."""
+    """Each flaw is found while the VM runs, with the command that repairs it, and none ends the guest."""
     def set_key(key):
         pool.virsh("lab3", "secret-set-value", guest.secret, "--file", "/dev/stdin", input=key)
 

@@ -37,7 +37,7 @@ def test_a_definition_with_another_disk_on_another_host_holds_the_vm(pool):
 
 
 @pytest.mark.pool(hosts=2, shared=True)
-def test_an_old_report_of_the_guest_does_not_end_the_doubt(pool):
+def test_an_old_report_of_the_guest_does_not_unblock_it(pool):
     guest = FileGuest(pool, "db").at_work("lab2")
     pool.stop_manager("lab2")
     guest.virsh("destroy")

@@ -121,8 +121,7 @@ def test_host_shutdown_while_high_availability_is_off(pool):
     """Kind: the wrong author for a stop. libvirt-guests stops the VM for the host, and the manager still runs."""
     guest = protect(Guest(pool, "database"))
     guest.counts_on()
-    pool.holdfast("pool", "ha-disable", "--yes")
-    time.sleep(8)
+    pool.disable()
     pool.holdfast("host", "evacuate", "--by", "shutdown", on="lab1")
     guest.virsh("shutdown")
     within(30, "it has shut down", lambda: not guest.emulators())
@@ -138,7 +137,7 @@ def link(pool, host, *lines):
 
 
 def test_a_bridge_is_made_anew(pool):
-    """Kind: running, but useless. A restart of networking leaves the taps on no bridge. That is reported, and then mended."""
+    """Kind: running, but useless. A restart of networking leaves the taps on no bridge. That is reported, and then repaired."""
     make_lan(pool, "br-lan", "uplink")
     guest = protect(Guest(pool, "web", f"<interface type='bridge'><source bridge='br-lan'/>{CARD}</interface>"))
     link(pool, "lab1", "delete br-lan")

@@ -28,7 +28,7 @@ def trial(pool, name, host="lab2"):
     return pool.ask("vm", "test-failover", name, "--host", host, check=False)["hosts"][host]
 
 
-def test_stand_ins(pool):
+def test_the_test_vms(pool):
     """A stand-in shares nothing with its VM, finds what no other check does, and never stays."""
     seen, mode = pool.work / "seen.xml", pool.work / "mode"
     hook = pool.hook("lab2").with_name("operator")

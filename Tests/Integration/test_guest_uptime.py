@@ -6,6 +6,7 @@ import re
 import shutil
 import subprocess
 import time
+from pathlib import Path
 
 import pytest
 
@@ -133,7 +134,7 @@ def test_a_host_dies_while_a_start_waits(pool):
     print(f"  restarted after {good.wait_until_running(besides='lab3'):.0f} s")
     bad.disk.rmdir()
     hidden.rename(bad.disk)
-    print(f"  mended after {bad.wait_until_running(besides='lab3', seconds=120):.0f} s")
+    print(f"  repaired after {bad.wait_until_running(besides='lab3', seconds=120):.0f} s")
     bad.counts_on()
 
 
@@ -146,7 +147,9 @@ def test_lost_disks(pool):
     (folder / "disk").write_bytes(bytes(512 * 1024))
     paths = [pool.spawn("nsenter", "-m", "-t", pool.pid("lab2", program),
                         *shared_mount(pool.work / "disks/array", folder, "-o", "nonempty")) for program in ("libvirtd", "holdfast-manager")]
-    time.sleep(1)
+    for program in "libvirtd", "holdfast-manager":
+        mounts = Path(f"/proc/{pool.pid('lab2', program)}/mountinfo")
+        within(10, f"{program} has the mount", lambda: str(folder) in mounts.read_text())
     guest = FileGuest(pool, "stranded", disk=folder / "disk").start("lab2")
     guest.counts_on()
     boot = pool.boot_id("lab2")

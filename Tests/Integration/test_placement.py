@@ -24,7 +24,7 @@ def wait_for_places(pool, seconds=90, **wanted):
     within(seconds, f"the VMs run as {wanted}", lambda: wanted.items() <= places(pool).items())
 
 
-def test_rules_hold_through_a_failure_and_are_mended(pool):
+def test_rules_hold_through_a_failure_and_are_repaired(pool):
     for name, host in ("gateway", "lab1"), ("hidden", "lab1"), ("names1", "lab1"), ("names2", "lab1"):
         Guest(pool, name).protect(host)
     for host, rack in ("lab1", "north"), ("lab2", "south"), ("lab3", "south"):
@@ -56,8 +56,7 @@ def test_rules_hold_through_a_failure_and_are_mended(pool):
 
 def test_a_dead_uplink_is_avoided_and_left(pool):
     make_lan(pool, "br-lan")
-    Guest(pool, "intranet", CARD).protect("lab3")
-    time.sleep(5)
+    Guest(pool, "intranet", CARD).protect("lab3").wait_until_running()
     on_switch(pool, "link set br-lan-lab1 down")
     within(20, "the check names it", lambda: "br-lan has lost its uplink on lab1" in pool.holdfast("pool", "check", "--vms", check=False).stdout)
     pool.power_off("lab3")

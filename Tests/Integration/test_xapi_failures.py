@@ -185,7 +185,7 @@ def test_not_waking(pool):
     expect(not pool.xapi_events("wake"), "XAPI is never woken")
 
 
-def test_hold_out(pool):
+def test_quarantine(pool):
     """A host that was removed three times stays out, until `ha_clear_excluded` lets it in."""
     pool.enable(BootJoinTimeout=25)
     for _ in range(3):

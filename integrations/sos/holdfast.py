@@ -20,8 +20,8 @@ class Holdfast(Plugin, IndependentPlugin, DebianPlugin, RedHatPlugin):
     files = ("/etc/holdfast/holdfast.toml",)
 
     def setup(self):
-        folder = self.get_cmd_output_path(name="bundle", make=False)
+        directory = self.get_cmd_output_path(name="bundle", make=False)
         self.get_cmd_output_path()
         days = 365 if self.get_option("all_logs") else 7
-        self.add_cmd_output(f"holdfast support-bundle --days {days} --directory {quote(folder)}",
+        self.add_cmd_output(f"holdfast support-bundle --days {days} --directory {quote(directory)}",
                             suggest_filename="holdfast_support-bundle")

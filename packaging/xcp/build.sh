@@ -3,7 +3,7 @@
 #
 # usage: packaging/xcp/build.sh BINARIES OUTPUT      (make packages KINDS=xcp)
 #
-# It links the objects of the release build again. The tree works in any folder; see launch.c.
+# It links the objects of the release build again. The tree works in any directory; see launch.c.
 set -euo pipefail
 binaries=$(realpath "${1:?usage: packaging/xcp/build.sh BINARIES OUTPUT}") output=$(realpath -m "${2:?}")
 cd "$(dirname "$0")/../.."

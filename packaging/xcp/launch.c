@@ -11,7 +11,7 @@ int main(int count, char **words) {
     const char *name = count > 0 ? basename(words[0]) : "holdfastd";
     char tree[PATH_MAX] = "", loader[PATH_MAX + 32], own[PATH_MAX + 32], program[PATH_MAX + 32];
     if (count < 1 || readlink("/proc/self/exe", tree, sizeof tree - 1) < 0) {
-        fprintf(stderr, "%s: its own folder cannot be found: %s; is /proc mounted?\n", name, strerror(errno));
+        fprintf(stderr, "%s: its own directory cannot be found: %s; is /proc mounted?\n", name, strerror(errno));
         return 71;
     }
     for (int level = 0; level < 2 && strrchr(tree, '/'); level++) *strrchr(tree, '/') = 0;

@@ -31,7 +31,7 @@ struct BallotBook: BitwiseCopyable {
     ) -> (found: UInt64, expected: UInt64)? {
         guard reading.validCount > 0, inFlight == nil else { return nil }
         highestSequence = max(highestSequence, reading.newest.sequence)
-        if reading.newest.sequence < record.sequence && !mutation.lossUnmended {
+        if reading.newest.sequence < record.sequence && !mutation.lossUnrepaired {
             let wasWrittenHere = isSigned && !isLost
             subBlock = reading.newestSubBlock
             (isCertain, isLost) = (true, true)

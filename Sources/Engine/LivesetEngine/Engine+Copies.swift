@@ -98,6 +98,6 @@ extension Engine {
         }
         round.wentBackAt = now
         round.isWanted = true
-        if !mutation.lossUnmended { book.rewrite() }
+        if !mutation.lossUnrepaired { book.rewrite() }
     }
 }

@@ -217,7 +217,7 @@ public struct Mutation: BitwiseCopyable, Sendable {
         /// [COPY-1] Hosts do not compare what they read with what their peers say.
         case copiesUncompared
         /// [COPY-2] Records lost in a statefile rollback are not rewritten.
-        case lossUnmended
+        case lossUnrepaired
 
         // MARK: Incarnations
 

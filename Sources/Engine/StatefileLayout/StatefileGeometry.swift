@@ -126,7 +126,7 @@ public struct StatefileGeometry: BitwiseCopyable, Hashable, Sendable {
     }
 
     /// The most hosts for which a device has room, with a pool configuration and useful pool records.
-    public static func room(deviceBytes: Int) -> Int? {
+    public static func hostCapacity(deviceBytes: Int) -> Int? {
         [64, 32, 16, 8, 4].first { rows in
             let geometry = try? StatefileGeometry(
                 deviceBytes: deviceBytes,

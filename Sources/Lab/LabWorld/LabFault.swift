@@ -49,7 +49,7 @@ package enum LabFault: Codable, Equatable, Sendable {
     /// Adds a fault to the statefile's server.
     case breakServer(ServerFault)
     /// Repairs one server fault, or all of them if nil.
-    case mendServer(ServerFault?)
+    case repairServer(ServerFault?)
     /// Repairs everything except clock drift, and powers on every host.
     case heal
 
@@ -93,8 +93,8 @@ package enum LabFault: Codable, Equatable, Sendable {
         case .driftClock(let hosts, let rate):
             "clock of \(names(hosts)) runs \(abs(rate)) ppm too \(rate > 0 ? "fast" : "slow")"
         case .breakServer(let fault): fault.message
-        case .mendServer(let fault?): fault.mendedMessage
-        case .mendServer(nil): "the statefile's server is repaired"
+        case .repairServer(let fault?): fault.repairedMessage
+        case .repairServer(nil): "the statefile's server is repaired"
         case .heal: "all faults repaired, every host powered on"
         }
     }

@@ -57,7 +57,7 @@ package enum ServerFault: String, Codable, Sendable, CaseIterable {
     }
 
     /// The message for the repair.
-    package var mendedMessage: String {
+    package var repairedMessage: String {
         switch self {
         case .stopped: "the statefile's server resumes"
         case .killed: "the statefile's server is restarted"

@@ -51,7 +51,7 @@ package struct NetworkFaults: Equatable, Codable, Sendable {
     package func pulled(of host: Int) -> Set<LabLink> { Set(pulled.filter { $0.host == host }.map(\.link)) }
 
     /// Repairs all faults of one host.
-    package mutating func mend(host: Int) {
+    package mutating func repair(host: Int) {
         pulled = pulled.filter { $0.host != host }
         silent = silent.filter { $0.host != host }
         loss = loss.filter { $0.key.host != host }
@@ -59,7 +59,7 @@ package struct NetworkFaults: Equatable, Codable, Sendable {
     }
 
     /// Repairs all faults of one port.
-    package mutating func mend(port: LabPort) {
+    package mutating func repair(port: LabPort) {
         pulled.remove(port)
         silent.remove(port)
         loss[port] = nil

@@ -20,7 +20,7 @@ extension Supervisor {
         let identity = kind.sharesHardwareId ? FileTree.text(original.paths.hardwareId) : nil
         try FileTree.write(identity ?? UUID().uuidString + "\n", to: clone.paths.hardwareId)
         try copyConfiguration(of: original, to: clone)
-        network.mend(host: number)
+        network.repair(host: number)
         if kind.reachesOnlyStorage { network.silent.insert(LabPort(number, .mgmt)) }
         try applyNetwork()
         clone.power = .booting(due: LabClock.now)
@@ -31,7 +31,7 @@ extension Supervisor {
         let number = LabClone.number(of: original.index)
         guard let clone = clones.first(where: { $0.index == number }), clone.power != .off else { return }
         hostEnded(clone, cause: "end of the clone", staysOff: true)
-        network.mend(host: number)
+        network.repair(host: number)
     }
 
     /// Creates a clone, whose hardware and storage path remain until the lab ends.

@@ -25,7 +25,7 @@ extension Supervisor {
             for host in list { network.silent.insert(LabPort(host, link)) }
             try applyNetwork()
         case .restoreNetwork(let list):
-            for host in list { network.mend(host: host) }
+            for host in list { network.repair(host: host) }
             try applyNetwork()
         case .loseFrames(let list, let link, let percent):
             for host in list { network.loss[LabPort(host, link)] = percent }
@@ -52,8 +52,8 @@ extension Supervisor {
         case .driftClock(let list, let rate):
             for host in chosen(list) { try SkewedClock.drift(host.paths.clock, partsPerMillion: rate) }
         case .breakServer(let fault): try server?.apply((server?.faults ?? []).union([fault]))
-        case .mendServer(let fault?): try server?.apply((server?.faults ?? []).subtracting([fault]))
-        case .mendServer(nil): try server?.apply([])
+        case .repairServer(let fault?): try server?.apply((server?.faults ?? []).subtracting([fault]))
+        case .repairServer(nil): try server?.apply([])
         case .heal: try heal()
         }
     }
@@ -123,7 +123,7 @@ extension Supervisor {
         guard !isNoCable else { return }
         for host in list {
             let port = LabPort(host, .stor)
-            if out { network.pulled.insert(port) } else { network.mend(port: port) }
+            if out { network.pulled.insert(port) } else { network.repair(port: port) }
         }
         try applyNetwork()
     }

@@ -9,7 +9,7 @@ struct GuestMain {
         do {
             guard let vm = words.first, words.count <= 2 else {
                 throw LabError(
-                    "usage: holdfast-lab-guest VM [HOST-FOLDER]: a guest of holdfast-lab, started by "
+                    "usage: holdfast-lab-guest VM [HOST-DIRECTORY]: a guest of holdfast-lab, started by "
                         + "the manager"
                 )
             }

@@ -26,7 +26,7 @@ struct BreakServer: ParsableCommand {
             try Answer.report(session.ask(.fault(.breakServer(kind))), json: json)
             guard let seconds else { return }
             LabPoller.wait(for: max(0, seconds) * 1000)
-            try Answer.report(session.ask(.fault(.mendServer(kind))), json: json)
+            try Answer.report(session.ask(.fault(.repairServer(kind))), json: json)
         }
     }
 }
@@ -39,7 +39,7 @@ struct RestoreServer: ParsableCommand {
 
     func run() throws {
         try orExplain { () throws(LabError) in
-            try Answer.report(choice.session().ask(.fault(.mendServer(kind))), json: json)
+            try Answer.report(choice.session().ask(.fault(.repairServer(kind))), json: json)
         }
     }
 }

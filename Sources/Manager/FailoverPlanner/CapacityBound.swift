@@ -28,8 +28,8 @@ enum CapacityBound {
                 let isEndOfSize = isLast || load.vms[kept[place + 1]].size < size
                 guard size > 0, isLast || (isEndOfSize && place >= next) else { continue }
                 next = place + kept.count / mostSizes
-                memory.bear(on: reach) { load.room(on: $0) >= size ? load.room(on: $0) : 0 }
-                counts.bear(on: reach) { load.room(on: $0) / size }
+                memory.bear(on: reach) { load.freeMemory(on: $0) >= size ? load.freeMemory(on: $0) : 0 }
+                counts.bear(on: reach) { load.freeMemory(on: $0) / size }
                 for balance in [memory, counts] {
                     let worst = balance.worst(failures, of: targets)
                     if worst.missing > 0 { return worst.hosts }
@@ -81,7 +81,7 @@ enum CapacityBound {
             // To close a host, the others must take so much of its room that too little is left.
             var (others, closed) = (amounts.values.reduce(0, +) - (amounts[vm] ?? 0), 0)
             let own = colocatedVMs.reduce(0) { $0 + (amounts[$1] ?? 0) }
-            for room in load.alive.map({ bond.room[$0.row] }).sorted() where room - own < others {
+            for room in load.alive.map({ bond.capacity[$0.row] }).sorted() where room - own < others {
                 (others, closed) = (others - max(0, room - own + 1), closed + 1)
             }
             return sum + closed
@@ -112,9 +112,9 @@ enum CapacityBound {
             counts.add(1, on: load.homes[vm])
             memory.add(size, on: load.homes[vm])
         }
-        memory.bear(on: reach) { max(0, load.room(on: $0) - largest + 1) }
+        memory.bear(on: reach) { max(0, load.freeMemory(on: $0) - largest + 1) }
         if memory.worst(failures, of: targets).missing + memory.strongest(closed) <= 0 { return true }
-        counts.bear(on: reach) { load.room(on: $0) / largestRival }
+        counts.bear(on: reach) { load.freeMemory(on: $0) / largestRival }
         return counts.worst(failures, of: targets).missing + counts.strongest(closed) <= 0
     }
 
@@ -126,7 +126,7 @@ enum CapacityBound {
             for vm in homeless where load.reach(of: vm).isSubset(of: reach) {
                 missing += load.vms[vm].size
             }
-            for host in reach { missing -= load.room(on: host) }
+            for host in reach { missing -= load.freeMemory(on: host) }
             return max(most, missing)
         }
     }

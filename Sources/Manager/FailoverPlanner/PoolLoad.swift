@@ -77,7 +77,7 @@ package struct PoolLoad: Hashable, Sendable {
     func load(of host: HostIndex) -> Int { loads[host.row] }
 
     /// The free memory on `host`, or zero if the host is overcommitted.
-    func room(on host: HostIndex) -> Int { max(0, free[host.row]) }
+    func freeMemory(on host: HostIndex) -> Int { max(0, free[host.row]) }
 
     /// The hosts on which a VM could run now, whatever memory they have.
     func reach(of vm: Int) -> HostSet { kinds.reaches[kinds.reachOf[vm]].intersection(alive) }

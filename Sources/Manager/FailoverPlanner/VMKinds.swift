@@ -44,7 +44,9 @@ struct VMKinds: Hashable, Sendable {
         let required = bonds.all.filter(\.isRequired)
         let racks = required.contains { $0.kind == .racksApart } ? Set(bonds.racks) : []
         let stocks = required.flatMap { bond in
-            Set(bond.room).map { room in HostSet(rows: bond.room.indices.filter { bond.room[$0] == room }) }
+            Set(bond.capacity).map { room in
+                HostSet(rows: bond.capacity.indices.filter { bond.capacity[$0] == room })
+            }
         }
         for reach in reaches + racks + stocks + Set(required.flatMap(\.anchors)).map(HostSet.init) {
             groups = groups.flatMap { [$0.intersection(reach), $0.subtracting(reach)] }

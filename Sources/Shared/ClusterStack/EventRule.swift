@@ -17,10 +17,10 @@ package struct EventMemory: Equatable, Sendable {
     package struct HostIncarnation: Equatable, Sendable {
         package var number: UInt64
         /// Identifies the fence reason of an earlier incarnation, which stay in the host's slot.
-        package var formerWords: String
+        package var formerMessage: String
 
-        package init(number: UInt64, formerWords: String) {
-            (self.number, self.formerWords) = (number, formerWords)
+        package init(number: UInt64, formerMessage: String) {
+            (self.number, self.formerMessage) = (number, formerMessage)
         }
     }
 
@@ -70,14 +70,14 @@ package struct EventRule: Sendable {
             // A fence reason begins with its date and time.
             let incarnation = EventMemory.HostIncarnation(
                 number: UInt64(entry.number.rawValue),
-                formerWords: String(words.filter(\.isNumber).prefix(20))
+                formerMessage: String(words.filter(\.isNumber).prefix(20))
             )
             if let former = memory.incarnations[host],
                 former.number != incarnation.number || entry.standing == .absent
             {
                 let reason = former.number == incarnation.number ? entry.reason : reasons[host]
                 if reason != .left, status.peers[host].phase != .left {
-                    let own = former.formerWords == incarnation.formerWords ? "" : words
+                    let own = former.formerMessage == incarnation.formerMessage ? "" : words
                     let hadStorage = !memory.withoutStorage.contains(host)
                     events.append(.fenced(host, reason, fenceReason: own, hadStorage: hadStorage))
                 }

@@ -31,7 +31,7 @@ extension PoolSettings {
         host.set("statefile.path", toText: "/")
         host.set("host.name", toText: name)
         let founder = PoolHost(row: 0, name: name, publicKey: "", machine: 0)
-        let candidate = PoolConfiguration(id: 1, settings: self, room: 1, founder: founder, key: "")
+        let candidate = PoolConfiguration(id: 1, settings: self, hostCapacity: 1, founder: founder, key: "")
         _ = try DaemonSettings(toml: host.toml, file: file, shared: candidate)
     }
 

@@ -1103,7 +1103,7 @@ extension Condition.Kind {
         Self(
             .vmDown,
             .critical,
-            "{vm} should run, but is not known to: {state}",
+            "{vm} should run, but no host reports it as running: {state}",
             consequence: "The pool keeps trying to start it.",
             remedy: "See why with '{command}'.",
             command: "holdfast why {vm}",

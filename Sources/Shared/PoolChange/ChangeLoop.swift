@@ -57,7 +57,8 @@ package final class ChangeLoop {
         let isBusy = offer != nil || now < attentiveUntil
         let isBehind = status.newestConfiguration != current.id
         var isUnpublished: Bool { !isPublished || isNoteUnconfirmed }
-        let rows = status.isMember ? max(current.rowsUsed, (current.joinRows.last ?? 0) + 1) : current.room
+        let rows =
+            status.isMember ? max(current.rowsUsed, (current.joinRows.last ?? 0) + 1) : current.hostCapacity
         if isBusy || isBehind || isUnpublished || !status.isMember, let notes = port.readNotes(rowCount: rows)
         {
             catchUp(status, notes)

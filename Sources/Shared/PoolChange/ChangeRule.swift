@@ -201,7 +201,7 @@ package enum ChangeRule {
         if let row = try replacedRow(of: join, in: next, signs) {
             host.row = row
             next.hosts.removeAll { $0.row == row }
-        } else if next.rowsUsed < next.room {
+        } else if next.rowsUsed < next.hostCapacity {
             // A row that was never used has no earlier incarnation to wait for ([INC-2]).
             host.row = next.rowsUsed
             next.rowsUsed += 1
@@ -209,7 +209,8 @@ package enum ChangeRule {
             host.row = row.row
         } else {
             throw ChangeRefusal(
-                "the statefile has room for \(next.room) hosts, and the pool has as many; remove one with"
+                "the statefile has room for \(next.hostCapacity) hosts, and the pool has as many;"
+                    + " remove one with"
                     + " 'holdfast pool remove'"
             )
         }

@@ -32,7 +32,7 @@ package struct ChangeStanding: Sendable {
             peer.isStorageLive && (peer.phase == .joining || peer.phase == .disabled)
         }
         guard status.newestState == .disabled, isDisarmed(status.peers[status.own]) else { return nil }
-        let hosts = HostSet(first: configuration.room).subtracting(configuration.vacant)
+        let hosts = HostSet(first: configuration.hostCapacity).subtracting(configuration.vacant)
         voters = hosts.intersection(status.peers.hosts(where: isDisarmed))
         waiting = voters.subtracting(status.peers.hosts { $0.configuration == configuration.id })
         (leader, missing, isOccupied) = (voters.first, hosts.subtracting(voters), isBehind)

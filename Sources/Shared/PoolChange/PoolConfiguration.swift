@@ -19,7 +19,7 @@ package struct PoolConfiguration: Codable, Hashable, Sendable {
     /// The largest majority lease Tm that any host may have during a change of it; otherwise nil.
     var changingMajorityLeaseNanoseconds: Int64?
     /// How many rows the statefile has.
-    package var room: Int
+    package var hostCapacity: Int
     /// How many rows hosts have had so far; they are the first ones.
     package var rowsUsed = 1
     package var hosts: [PoolHost]
@@ -33,8 +33,8 @@ package struct PoolConfiguration: Codable, Hashable, Sendable {
     package var recovery: PoolRecovery?
 
     /// The first configuration of a pool.
-    package init(id: UInt32, settings: PoolSettings, room: Int, founder: PoolHost, key: String) {
-        (self.id, self.settings, self.room, hosts) = (id, settings, room, [founder])
+    package init(id: UInt32, settings: PoolSettings, hostCapacity: Int, founder: PoolHost, key: String) {
+        (self.id, self.settings, self.hostCapacity, hosts) = (id, settings, hostCapacity, [founder])
         largestDNanoseconds = settings.times.certainlyDead.nanoseconds
         (keys, origin) = (PoolSecrets(current: key), id)
     }
@@ -49,7 +49,7 @@ package struct PoolConfiguration: Codable, Hashable, Sendable {
     /// The rows that no host has, and those that an open recovery goes on without.
     package var vacant: HostSet {
         let off = recovery?.isOpen == true ? recovery?.off ?? [] : []
-        return hosts.filter { !off.contains($0.row) }.reduce(HostSet(first: room)) {
+        return hosts.filter { !off.contains($0.row) }.reduce(HostSet(first: hostCapacity)) {
             $0.without(HostIndex($1.row))
         }
     }
@@ -85,7 +85,7 @@ package struct PoolConfiguration: Codable, Hashable, Sendable {
 
     /// Whether the rows are in range; if they are not, no other part of the configuration may be used.
     package var isWellFormed: Bool {
-        (1...HostIndex.limit).contains(room) && (1...room).contains(rowsUsed) && id != 0
+        (1...HostIndex.limit).contains(hostCapacity) && (1...hostCapacity).contains(rowsUsed) && id != 0
             && hosts.allSatisfy { (0..<rowsUsed).contains($0.row) } && largestDNanoseconds > 0
             && Set(hosts.map(\.row)).count == hosts.count && (1...Int(Int32.max)).contains(epoch)
             && (0...Int(Int32.max)).contains(recoveryCount)

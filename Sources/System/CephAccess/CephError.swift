@@ -67,7 +67,7 @@ package struct CephError: Error, Codable, Hashable, Sendable, CustomStringConver
     /// The error of `rados_connect`.
     package init(connecting login: CephLogin, code: Int32) {
         let (client, name) = ("client.\(login.user)", SystemError.name(of: code))
-        let mend =
+        let remedy =
             login.key == nil
             ? "install it with 'ceph auth get \(client) -o /etc/ceph/ceph.\(client).keyring'"
             : "'ceph auth get-key \(client)' prints the right one"
@@ -77,7 +77,7 @@ package struct CephError: Error, Codable, Hashable, Sendable, CustomStringConver
             self.init(
                 .login,
                 code: code,
-                "\(client) cannot log in to Ceph (\(name)): its key is missing or wrong; \(mend); \(make)"
+                "\(client) cannot log in to Ceph (\(name)): its key is missing or wrong; \(remedy); \(make)"
             )
         default:
             self.init(

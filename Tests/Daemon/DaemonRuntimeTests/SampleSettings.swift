@@ -9,7 +9,13 @@ extension DaemonSettings {
         var shared = PoolSettings(networks: [PoolSettings.Network(name: network, addresses: table)])
         shared.profile = "fast"
         let hosts = names.enumerated().map { PoolHost(row: $0, name: $1, publicKey: "", machine: 0) }
-        var pool = PoolConfiguration(id: 7, settings: shared, room: hosts.count, founder: hosts[0], key: "")
+        var pool = PoolConfiguration(
+            id: 7,
+            settings: shared,
+            hostCapacity: hosts.count,
+            founder: hosts[0],
+            key: ""
+        )
         (pool.hosts, pool.rowsUsed) = (hosts, hosts.count)
         let own = "host.name = 'lab1'\nstatefile.path = '/srv/statefile'"
         return try DaemonSettings(toml: own, file: "h.toml", shared: pool)

@@ -36,7 +36,7 @@ struct NetworkFaultsTests {
         faults.pulled = [LabPort(1, .mgmt), LabPort(2, .mgmt)]
         faults.oneWay = [LabDirection(from: 2, to: 1), LabDirection(from: 2, to: 3)]
         faults.loss[LabPort(1, .stor)] = 5
-        faults.mend(host: 1)
+        faults.repair(host: 1)
         #expect(faults.pulled == [LabPort(2, .mgmt)])
         #expect(faults.oneWay == [LabDirection(from: 2, to: 3)])
         #expect(faults.loss.isEmpty)

@@ -51,12 +51,12 @@ struct PlanTests {
             .cutNetwork(hosts: [1], link: .mgmt), .silenceNetwork(hosts: [1], link: .stor),
             .restoreNetwork(hosts: [1]),
             .loseFrames(hosts: [1], link: .mgmt, percent: 7), .cutOneWay(from: 1, to: 2), .freeze(hosts: [1]),
-            .thaw(hosts: [1]), .kill(hosts: [1], program: "holdfastd"), .heal, .mendServer(nil),
+            .thaw(hosts: [1]), .kill(hosts: [1], program: "holdfastd"), .heal, .repairServer(nil),
             .stop(hosts: [1], program: "holdfastd", milliseconds: 9), .endClone(hosts: [1]),
             .clone(hosts: [1], LabClone(sharesHardwareId: true, reachesOnlyStorage: true)),
             .loseState(hosts: [2], withReset: true),
         ]
-        let ofServer = ServerFault.allCases.flatMap { [LabFault.breakServer($0), .mendServer($0)] }
+        let ofServer = ServerFault.allCases.flatMap { [LabFault.breakServer($0), .repairServer($0)] }
         for fault in faults + ofServer {
             #expect(try LabJSON.decode(LabFault.self, from: LabJSON.line(fault)) == fault)
             #expect(!fault.message.isEmpty)

@@ -20,7 +20,7 @@ private struct BruteForce {
         bonds.all.filter { $0.isRequired && $0.members.contains(vm) }.allSatisfy { bond in
             if let amounts = bond.amounts {
                 let here = bond.members.filter { $0 == vm || homes[$0] == host.row }
-                return here.reduce(0) { $0 + (amounts[$1] ?? 0) } <= bond.room[host.row]
+                return here.reduce(0) { $0 + (amounts[$1] ?? 0) } <= bond.capacity[host.row]
             }
             let others =
                 bond.members.compactMap { homes[$0] } + bond.anchors.filter(alive.contains).map(\.row)

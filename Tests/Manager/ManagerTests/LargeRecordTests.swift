@@ -56,7 +56,7 @@ struct LargeRecordTests {
         pool.report.hypervisor?.inspection.proofs = TestFailoverTimes(Dictionary(uniqueKeysWithValues: times))
         let (writer, reader) = (bench.areas(of: 0), bench.areas(of: 1))
         _ = try writer.write(pool.payload())
-        let room = writer.budget.room(for: pool.record)
+        let room = writer.budget.capacity(for: pool.record)
         print(
             "10,000 VMs: \(bench.writtenBytes) bytes, \(writer.budget.stored.bytes) for definitions; \(room)"
         )

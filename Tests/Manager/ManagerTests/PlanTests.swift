@@ -35,7 +35,7 @@ struct PlanTests {
         let answer = try PoolQuestion(pool(more), failing: ["b"]).answer(failures: 0)
         #expect(answer.planExists && answer.notRestartable == ["p"] && answer.maxFailuresAfter == 0)
         // The next failure is reported for the remaining pool.
-        #expect(answer.breach?.failures == 1 && answer.witness == ["a"])
+        #expect(answer.breach?.failures == 1 && answer.breach?.hosts == ["a"])
     }
 
     @Test("protected VMs get their place before others that are to be started")

@@ -85,7 +85,7 @@ struct RecordMediumTests {
     @Test("a statefile that was formatted for larger records has them when it is opened")
     func largeRecords() throws {
         #expect(
-            try TemporaryStatefile(copyKiB: 4096).medium("lab1").budget.room(for: PoolFixture().record)
+            try TemporaryStatefile(copyKiB: 4096).medium("lab1").budget.capacity(for: PoolFixture().record)
                 .vmLimit > 4000
         )
     }

@@ -13,7 +13,7 @@ private func settings(own: String) throws(ConfigError) -> DaemonSettings {
     let network = "heartbeat.network = [{ name = 'mgmt', addresses = { lab1 = '10.0.0.1' } }]\n"
     let shared = try PoolSettings(toml: network, file: "h.toml")
     let founder = PoolHost(row: 0, name: "lab1", publicKey: "", machine: 0)
-    let pool = PoolConfiguration(id: 7, settings: shared, room: 2, founder: founder, key: "")
+    let pool = PoolConfiguration(id: 7, settings: shared, hostCapacity: 2, founder: founder, key: "")
     return try DaemonSettings(
         toml: "host.name = 'lab1'\nstatefile.path = '/dev/sdb'\n" + own,
         file: "h.toml",

@@ -31,7 +31,7 @@ extension FuzzTarget {
             machine: 1
         )
         let settings = PoolSettings(networks: [.init(name: "net1", addresses: ["lab1": "10.0.0.1"])])
-        return PoolConfiguration(id: 5, settings: settings, room: 3, founder: founder, key: "00")
+        return PoolConfiguration(id: 5, settings: settings, hostCapacity: 3, founder: founder, key: "00")
     }
 
     private static let order = RecoveryOrder(count: 1, attempt: 9, address: "/dev/sdb")

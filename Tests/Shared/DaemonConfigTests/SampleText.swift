@@ -35,7 +35,7 @@ enum SampleText {
         let middle = text.firstRange(of: "[host]")?.lowerBound ?? text.startIndex
         let shared = try PoolSettings(toml: String(text[..<middle]), file: "h.toml")
         let founder = PoolHost(row: 0, name: "lab1", publicKey: "", machine: 0)
-        let pool = PoolConfiguration(id: 7, settings: shared, room: 4, founder: founder, key: "")
+        let pool = PoolConfiguration(id: 7, settings: shared, hostCapacity: 4, founder: founder, key: "")
         return try DaemonSettings(toml: String(text[middle...]), file: "h.toml", shared: pool)
     }
 

@@ -10,7 +10,7 @@ struct ChangeRuleTests {
     init() {
         let settings = PoolSettings(networks: [.init(name: "net1", addresses: ["lab1": "10.0.0.1"])])
         let founder = PoolHost(row: 0, name: "lab1", publicKey: "key1", machine: 1)
-        pool = PoolConfiguration(id: 1, settings: settings, room: 3, founder: founder, key: "old")
+        pool = PoolConfiguration(id: 1, settings: settings, hostCapacity: 3, founder: founder, key: "old")
         pool.tokens = [JoinToken(publicKey: "token", expiresAt: 100, limit: nil)]
         (signs.liveset, signs.boots) = (HostSet(first: 1), [0: "boot1"])
     }

@@ -12,7 +12,7 @@ struct RecoveryRuleTests {
         pool = PoolConfiguration(
             id: 1,
             settings: PoolSettings(networks: []),
-            room: 3,
+            hostCapacity: 3,
             founder: founder,
             key: "key"
         )

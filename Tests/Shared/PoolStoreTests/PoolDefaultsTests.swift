@@ -18,7 +18,7 @@ struct PoolDefaultsTests {
         var host = try DaemonSettings(
             toml: "host.name = \"lab1\"\npool.host-key-file = \"/k\"\nstatefile.path = \"/s\"",
             file: "",
-            shared: PoolConfiguration(id: 1, settings: settings, room: 1, founder: founder, key: "")
+            shared: PoolConfiguration(id: 1, settings: settings, hostCapacity: 1, founder: founder, key: "")
         )
         host.pool = nil
         return (host, try AlertSettings(toml: tree.part { $0 == "alerts" }.toml, file: ""))

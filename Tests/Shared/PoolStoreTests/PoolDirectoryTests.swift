@@ -24,7 +24,7 @@ final class PoolDirectoryTests {
         pool = PoolConfiguration(
             id: 5,
             settings: PoolSettings(networks: []),
-            room: 4,
+            hostCapacity: 4,
             founder: founder,
             key: key
         )

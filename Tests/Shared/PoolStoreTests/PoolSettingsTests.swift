@@ -20,7 +20,7 @@ struct PoolSettingsTests {
     private func host(_ extra: String) throws -> DaemonSettings {
         let founder = PoolHost(row: 0, name: "lab1", publicKey: "", machine: 0)
         let settings = try PoolSettings(toml: Self.text, file: "pool")
-        let pool = PoolConfiguration(id: 7, settings: settings, room: 4, founder: founder, key: "")
+        let pool = PoolConfiguration(id: 7, settings: settings, hostCapacity: 4, founder: founder, key: "")
         let own = "host.name = 'lab1'\npool.host-key-file = '/key'\nstatefile.path = '/state'\n" + extra
         return try DaemonSettings(toml: own, file: "host", shared: pool)
     }

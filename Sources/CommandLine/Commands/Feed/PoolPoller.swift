@@ -27,7 +27,7 @@ struct PoolPicture {
     /// False if the parts below are stale.
     var managerAnswers = true
     /// How many VMs are not protected, as a sentence.
-    var unprotected: String? { managerAnswers ? vms?.unprotectedWords : nil }
+    var unprotected: String? { managerAnswers ? vms?.unprotectedMessage : nil }
     var vms: VMListReport?
     var hosts: HostListReport?
     var promise: PromiseCommand.Reply?

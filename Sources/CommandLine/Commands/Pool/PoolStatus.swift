@@ -68,8 +68,10 @@ struct PoolStatusText {
             lines.append("what breaks it \(breach.occasion): \(breach.message)")
             lines += breach.remedies.map { "what would help: \($0)" }
         }
-        if let room = report.room {
-            lines.append("the statefile has room for \(room.limitWords), and holds \(room.vmCount)")
+        if let capacity = report.recordCapacity {
+            lines.append(
+                "the statefile has room for \(capacity.limitDescription), and holds \(capacity.vmCount)"
+            )
         }
         if !report.maintenance.isEmpty {
             lines.append("in maintenance: \(report.maintenance.joined(separator: ", "))")

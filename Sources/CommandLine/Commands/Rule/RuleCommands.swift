@@ -139,7 +139,7 @@ struct RuleList: ParsableCommand {
             table.add([
                 .init(rule.name) { $0.strong },
                 .init(isBroken ? "broken" : "followed") { ink in { isBroken ? ink.bad($0) : ink.good($0) } },
-                .init(rule.kind == .hosts ? "on \(rule.hostWords)" : rule.kind.rawValue),
+                .init(rule.kind == .hosts ? "on \(rule.hostDescription)" : rule.kind.rawValue),
                 .init(rule.isRequired ? "required" : "preferred"),
                 .init(rule.failsBack ? "yes" : "no"),
                 .init(vms),

@@ -35,7 +35,7 @@ struct PoolGet: ParsableCommand {
         var configurationEpoch: Int?
         var hosts: [String]?
         /// How many hosts the statefile has room for.
-        var room: Int?
+        var hostCapacity: Int?
         /// The change that is under way.
         var changing: String?
         var waitingFor: [String]?
@@ -48,9 +48,10 @@ struct PoolGet: ParsableCommand {
                 table.add(cells.map { TextTable.Cell($0.isEmpty ? "-" : $0) })
             }
             var lines = [table.text(ink)]
-            if let configurationEpoch, let hosts, let room {
+            if let configurationEpoch, let hosts, let hostCapacity {
                 lines.append(
-                    "Configuration epoch \(configurationEpoch); \(hosts.count) hosts, and room for \(room)."
+                    "Configuration epoch \(configurationEpoch); \(hosts.count) hosts,"
+                        + " and room for \(hostCapacity)."
                 )
             }
             if let changing { lines.append("Changing: \(changing)") }
@@ -86,7 +87,7 @@ struct PoolGet: ParsableCommand {
             all.configuration = pool.settings
             shown.configurationEpoch = pool.epoch
             shown.hosts = pool.hosts.map(\.name)
-            shown.room = pool.room
+            shown.hostCapacity = pool.hostCapacity
             shown.changing = pool.work == nil ? nil : pool.summary
             shown.waitingFor = report.waitingFor
         }

@@ -86,7 +86,7 @@ final class JoinSession {
         var signs = HostSigns()
         signs.featureLevel = look.newest.featureLevel
         // In a disabled pool this host cannot tell who is dead, so all hosts but a replaced one must answer.
-        let all = HostSet(first: pool.room).subtracting(pool.vacant)
+        let all = HostSet(first: pool.hostCapacity).subtracting(pool.vacant)
         (members, signs.liveset) = isArmed ? (look.newest.members, look.newest.members) : (all, HostSet())
         for member in members { signs.boots[member.row] = look.slots[member.row]?.incarnation.boot.uuid }
         return try ChangeRule.apply(

@@ -84,7 +84,7 @@ struct PoolCreate: ParsableCommand {
         var pool = PoolConfiguration(
             id: UInt32.random(in: 1 ... .max),
             settings: try poolSettings(of: setup.host.name),
-            room: hosts ?? HostIndex.limit,
+            hostCapacity: hosts ?? HostIndex.limit,
             founder: setup.host,
             key: HexDigits.text(HexDigits.randomKey())
         )
@@ -102,9 +102,9 @@ struct PoolCreate: ParsableCommand {
         let effect = "\nThe watchdog will be armed: it resets this host if Holdfast stops working."
         try confirmation.ask(proposal + (disarmed ? "" : effect))
         var progress = ProgressBar(output)
-        let room: RecordCapacity
+        let capacity: RecordCapacity
         do {
-            room = try format(settings.statefile.source, for: &pool)
+            capacity = try format(settings.statefile.source, for: &pool)
         } catch let error as StatefileError {
             throw CommandFailure(error)
         }
@@ -113,7 +113,8 @@ struct PoolCreate: ParsableCommand {
         try setup.startServices(&progress)
         let state = try setup.waitUntilReady(enables: !disarmed, by: asker.name, &progress)
         progress.show(
-            "\(setup.host.name) \(state); the statefile has room for \(pool.room) hosts and \(room.limitWords)"
+            "\(setup.host.name) \(state); the statefile has room for \(pool.hostCapacity) hosts"
+                + " and \(capacity.limitDescription)"
         )
         if !output.json { setup.runCheck() }
         try token.show(statefile: settings.statefile.path, output)
@@ -159,7 +160,8 @@ struct PoolCreate: ParsableCommand {
         let size = try target.sizeOfNewFile(source, plan).map { _ in PoolCreate.newFileBytes }
         var device = try source.device(for: StatefileUse(.exclusive, .tool, createByteCount: size))
         _ = try device.open(until: ToolTimeouts.deadline)
-        guard let fitting = StatefileGeometry.room(deviceBytes: device.facts.byteCount), hosts ?? 2 <= fitting
+        guard let fitting = StatefileGeometry.hostCapacity(deviceBytes: device.facts.byteCount),
+            hosts ?? 2 <= fitting
         else {
             throw CommandFailure(
                 .notWritten,
@@ -167,8 +169,8 @@ struct PoolCreate: ParsableCommand {
                     + " statefile needs 3 MiB for 4 hosts, 11 MiB for 16 and 50 MiB for 64"
             )
         }
-        pool.room = hosts ?? fitting
-        plan.hostNames = Array(repeating: "", count: pool.room)
+        pool.hostCapacity = hosts ?? fitting
+        plan.hostNames = Array(repeating: "", count: pool.hostCapacity)
         plan.firstView = .first(configuration: pool.id, vacant: pool.vacant)
         let header = try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)
         device.close()

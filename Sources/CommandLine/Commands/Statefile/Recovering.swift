@@ -67,7 +67,7 @@ struct Recovering: ~Copyable {
             address: "\(target)"
         )
         var plan = StatefilePlan(
-            hostNames: Array(repeating: "", count: pool.room),
+            hostNames: Array(repeating: "", count: pool.hostCapacity),
             timing: pool.settings.choice
         )
         plan.hasConfiguration = true
@@ -152,16 +152,16 @@ struct Recovering: ~Copyable {
     }
 
     private func checkSize(_ bytes: Int, usedBytes: Int) throws(CommandFailure) {
-        guard StatefileGeometry.room(deviceBytes: bytes) ?? 0 >= pool.room else {
+        guard StatefileGeometry.hostCapacity(deviceBytes: bytes) ?? 0 >= pool.hostCapacity else {
             throw CommandFailure(
                 .notWritten,
-                "\(target) has \(bytes >> 10) KiB, too little for \(pool.room) hosts;"
+                "\(target) has \(bytes >> 10) KiB, too little for \(pool.hostCapacity) hosts;"
                     + " nothing was changed. A statefile needs 3 MiB for 4 hosts, 11 MiB for 16 and 50 MiB for 64"
             )
         }
         let geometry = try? StatefileGeometry(
             deviceBytes: bytes,
-            hostCount: pool.room,
+            hostCount: pool.hostCapacity,
             blockBytes: 4096,
             hasConfiguration: true,
             poolCopyLimit: plan.poolCopyLimit

@@ -50,7 +50,7 @@ struct StatefileReplacement: ParsableArguments {
         try recovery.inspect(
             wipes: wipe,
             recordBytes: record.bytes,
-            percentUsed: (try? connection.ask(.manager, PoolPlanCommand()))?.room?.percentUsed ?? 0,
+            percentUsed: (try? connection.ask(.manager, PoolPlanCommand()))?.recordCapacity?.percentUsed ?? 0,
             dryRun ? nil : confirmation
         )
         let result = isMove ? "moved" : "recovered"

@@ -38,7 +38,7 @@ enum VMListText {
         let isIncomplete = report.unprotectedCount > 0 || report.unlistedHosts != nil
         let count =
             isIncomplete
-            ? [ink.warning("~ ") + report.unprotectedWords + "; see 'holdfast vm protect --help'"] : []
+            ? [ink.warning("~ ") + report.unprotectedMessage + "; see 'holdfast vm protect --help'"] : []
         return ([isEmpty ? none : table.text(ink)] + count + warnings).joined(separator: "\n")
     }
 

@@ -311,7 +311,7 @@ struct VMProtect: RequestCommand {
                     + " 'holdfast vm stop' keeps it off"
             )
         }
-        outcome.notes.append(after.unprotectedWords)
+        outcome.notes.append(after.unprotectedMessage)
         try outcome.conclude(output) { vm in
             let place = vm.host.map { "runs on \($0)" } ?? "is off, and defined on \(vm.home ?? "no host")"
             let isProtected = vm.haRestartPriority != .unprotected && vm.risk == nil

@@ -61,7 +61,7 @@ struct GateTest: ParsableCommand {
         else {
             throw CommandFailure(
                 .refused,
-                "\(status.host) hears no other member, which the test needs as a witness"
+                "\(status.host) hears no other member, so no host could observe the test"
             )
         }
         try confirmation.ask(

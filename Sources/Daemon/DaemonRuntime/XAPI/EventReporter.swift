@@ -187,7 +187,7 @@ extension EventMemory {
             guard let number = UInt64(pairs["incarnation-\(host.row)"] ?? "") else { continue }
             incarnations[host] = HostIncarnation(
                 number: number,
-                formerWords: pairs["words-\(host.row)"] ?? ""
+                formerMessage: pairs["words-\(host.row)"] ?? ""
             )
         }
     }
@@ -200,7 +200,7 @@ extension EventMemory {
         for (host, incarnation) in incarnations {
             pairs += [
                 ("incarnation-\(host.row)", "\(incarnation.number)"),
-                ("words-\(host.row)", incarnation.formerWords),
+                ("words-\(host.row)", incarnation.formerMessage),
             ]
         }
         return pairs

@@ -31,7 +31,7 @@ int clab_unshare_mount_and_pid(void);
 int clab_private_mounts(void);
 /// A new /proc for the PID namespace this process is in.
 int clab_mount_proc(void);
-/// A new /sys for this process's network namespace, which keeps /sys/fs/cgroup; `stage` is an empty folder.
+/// A new /sys for this process's network namespace that keeps /sys/fs/cgroup; `stage`: an empty directory.
 int clab_renew_sys(const char *stage);
 /// Binds `source` over `target`.
 int clab_bind(const char *source, const char *target);

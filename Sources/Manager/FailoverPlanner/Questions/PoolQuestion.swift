@@ -63,7 +63,6 @@ package struct PoolQuestion {
         }
         answer.breach = breach.map(explain)
         addServedStorage(to: &answer)
-        answer.witness = answer.breach?.hosts ?? []
         let broken = now.filter.rules.broken(usable: now.load.alive) { now.places[$0] }
         answer.brokenRules = broken.isEmpty ? nil : broken
         for rack in Set(racks.compactMap(\.self)).sorted() {

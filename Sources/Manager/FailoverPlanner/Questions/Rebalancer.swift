@@ -272,11 +272,11 @@ struct Rebalancer {
         return goal.steps.map { step in
             let before = state
             for vm in step.vms { state.moved[vm] = step.host }
-            let mended = step.vms.flatMap(rules.rules(of:)).first { weight($0, state) < weight($0, before) }
+            let repaired = step.vms.flatMap(rules.rules(of:)).first { weight($0, state) < weight($0, before) }
             let reason =
                 cutOff(state).count < cutOff(before).count
                 ? "its host has no uplink for it"
-                : mended.map {
+                : repaired.map {
                     $0.isClaim == true ? "another VM needs \($0.name)" : "for the rule '\($0.name)'"
                 }
                     ?? (goal.score.failures < start.score.failures

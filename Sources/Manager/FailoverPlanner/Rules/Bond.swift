@@ -12,7 +12,7 @@ package struct Bond: Hashable, Sendable {
     /// How much each member takes of a limited resource, if they may share a host that has enough of it.
     var amounts: [Int: Int]?
     /// By row, how much of that resource the anchors leave.
-    var room: [Int] = []
+    var capacity: [Int] = []
 }
 
 /// The bonds of a `PoolLoad`.
@@ -98,7 +98,7 @@ extension PoolLoad {
                 for bond in bonds.required(of: member) {
                     if let amounts = bond.amounts {
                         let needed = group.reduce(0) { $0 + (amounts[$1] ?? 0) }
-                        var room = bond.room
+                        var room = bond.capacity
                         for (other, amount) in amounts { homes[other].map { room[$0.row] -= amount } }
                         for host in hosts where room[host.row] < needed { hosts.remove(host) }
                         continue

@@ -26,7 +26,7 @@ extension PlacementRules {
                 case .together: "on one host"
                 case .apart: "on different hosts"
                 case .racksApart: "in different racks"
-                case .hosts: "on \(rule.hostWords)"
+                case .hosts: "on \(rule.hostDescription)"
                 }
             let verb = rule.isRequired ? "requires" : "prefers"
             return BrokenRule(

@@ -152,8 +152,8 @@ package struct PlacementRules: Sendable {
             )
             if let amounts = rule.amounts {
                 bond.amounts = Dictionary(members.map { ($0, amounts[vms[$0].name] ?? 0) }) { $1 }
-                bond.room = hosts.map { rule.capacities?[$0] ?? .max }
-                for vm in others { for host in places(vm) { bond.room[host.row] -= amounts[vm] ?? 0 } }
+                bond.capacity = hosts.map { rule.capacities?[$0] ?? .max }
+                for vm in others { for host in places(vm) { bond.capacity[host.row] -= amounts[vm] ?? 0 } }
             }
             return members.count + bond.anchors.count < 2 ? nil : bond
         }

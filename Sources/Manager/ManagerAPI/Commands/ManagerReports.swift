@@ -112,7 +112,7 @@ package struct VMListReport: Codable, Sendable, Equatable {
     package var unprotectedCount: Int { unprotectedNames.count }
 
     /// The number of unprotected VMs as a sentence.
-    package var unprotectedWords: String {
+    package var unprotectedMessage: String {
         let (count, unlisted) = (unprotectedCount, unlistedHosts ?? [])
         let words =
             count == 0

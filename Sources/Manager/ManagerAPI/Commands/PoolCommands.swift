@@ -73,7 +73,7 @@ package struct PoolPlanReport: Codable, Sendable, Equatable {
     package var allowsOvercommit = false
     /// The pool cannot tolerate the configured failures.
     package var isOvercommitted = false
-    package var room: RecordCapacity?
+    package var recordCapacity: RecordCapacity?
     /// The hosts in maintenance, and those that are not back from it yet.
     package var maintenance: [String] = []
     /// The acting master, as far as this host knows.

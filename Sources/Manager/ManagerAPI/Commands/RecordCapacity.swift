@@ -32,7 +32,7 @@ package struct RecordCapacity: Codable, Sendable, Equatable {
     }
 
     /// The limit with two significant digits, such as "about 1300 VMs".
-    package var limitWords: String {
+    package var limitDescription: String {
         var unit = 1
         while vmLimit / unit >= 100 { unit *= 10 }
         return "about \(max(vmLimit / unit * unit, vmCount)) VMs"

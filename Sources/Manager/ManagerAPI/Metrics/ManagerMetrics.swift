@@ -112,7 +112,7 @@ extension MetricsText {
             let priority = vm.haRestartPriority == .unprotected ? "none" : vm.haRestartPriority.rawValue
             add(["vm": vm.name, "host": vm.host ?? "", "state": vm.state.rawValue, "priority": priority], 1)
         }
-        gauge("vm_down", "Whether a VM should run and is not known to.")
+        gauge("vm_down", "Whether a VM should run, but no host reports it as running.")
         for vm in vms {
             add(["vm": vm.name], vm.isDesiredOn && !vm.state.runs)
         }

@@ -73,7 +73,7 @@ package struct PlacementRule: Codable, Hashable, Sendable {
     }
 
     /// The hosts as `rule add` takes them, the first choice first.
-    package var hostWords: String {
+    package var hostDescription: String {
         (hosts ?? [:]).sorted { ($1.value, $0.key) < ($0.value, $1.key) }
             .map { $0.value == 0 ? $0.key : "\($0.key):\($0.value)" }.joined(separator: ",")
     }

@@ -73,8 +73,6 @@ package struct PoolAnswer: Codable, Equatable, Sendable {
     package var notAgile: [String] = []
     /// By VM: why it is in `notRestartable` or `notAgile`.
     package var reasons: [String: String] = [:]
-    /// The hosts whose failures are enough to break the plan.
-    package var witness: [String] = []
     /// Where each VM without a host is to be started.
     package var assignments: [String: String] = [:]
     /// What breaks the plan; nil if nothing does, because no protected VM can move.
@@ -88,7 +86,7 @@ package struct PoolAnswer: Codable, Equatable, Sendable {
     package init() {}
 
     enum CodingKeys: String, CodingKey {
-        case failures, reasons, witness, assignments, breach
+        case failures, reasons, assignments, breach
         case maxFailures = "max_failures"
         case holdsNow = "holds_now"
         case planExists = "plan_exists"

@@ -37,7 +37,7 @@ package struct RecordBudget: Sendable {
         texts.isEmpty ? 0 : storedSize(Array(texts.sorted().joined(separator: "\n").utf8))
     }
 
-    package func room(for record: PoolRecord) -> RecordCapacity {
+    package func capacity(for record: PoolRecord) -> RecordCapacity {
         RecordCapacity(
             vmCount: record.vms.count,
             usedBytes: usedBytes(record),

@@ -14,7 +14,7 @@ extension ReportBuilder {
         report.allowsOvercommit = record?.settings.allowsOvercommit ?? false
         report.maintenance = (record?.maintenance ?? []).map(\.host).sorted().map(name)
         report.master = liveset.master.map(name)
-        report.room = room
+        report.recordCapacity = recordCapacity
         report.warnings = warnings()
         return report
     }

@@ -353,7 +353,7 @@ package struct ReportBuilder {
         if !view.hasReadAreas, record != nil {
             warnings.append("this is the copy on this host's disk; the pool's present state is unknown")
         }
-        if let warning = room?.warning { warnings.append(warning) }
+        if let warning = recordCapacity?.warning { warnings.append(warning) }
         guard view.liveset != nil else { return warnings }
         switch liveset.poolState {
         case .active: break
@@ -374,7 +374,7 @@ package struct ReportBuilder {
         return warnings
     }
 
-    var room: RecordCapacity? { record.flatMap { view.core?.budget.room(for: $0) } }
+    var recordCapacity: RecordCapacity? { record.flatMap { view.core?.budget.capacity(for: $0) } }
 
     /// What a request that is still pending waits for.
     package func whatRequestsWaitFor() -> String {

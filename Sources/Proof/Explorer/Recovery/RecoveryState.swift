@@ -57,7 +57,7 @@ struct RecoveryState: Hashable {
         var pool = PoolConfiguration(
             id: 1,
             settings: PoolSettings(networks: []),
-            room: 3,
+            hostCapacity: 3,
             founder: all[0],
             key: ""
         )

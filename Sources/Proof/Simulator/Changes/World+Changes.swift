@@ -16,7 +16,7 @@ extension World {
         var first = PoolConfiguration(
             id: 1,
             settings: shared,
-            room: hosts.count,
+            hostCapacity: hosts.count,
             founder: members[0],
             key: "\(World.keyAtStart)"
         )
@@ -85,7 +85,7 @@ extension World {
         let present = pool.newest
         switch wanted {
         case .add:
-            let row = present.rowsUsed < present.room ? present.rowsUsed : present.vacant.first?.row
+            let row = present.rowsUsed < present.hostCapacity ? present.rowsUsed : present.vacant.first?.row
             if let row { beginJoin(named: hostNames[row], replaces: false, pool) }
         case .replace(let host):
             if let name = present.host(inRow: host.row)?.name { beginJoin(named: name, replaces: true, pool) }

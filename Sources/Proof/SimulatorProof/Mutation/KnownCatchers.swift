@@ -70,7 +70,7 @@
             case .masterWithoutStorage: .template("blind-master", seed: 1)
             case .masterThroughGaps: .equivalent
             case .copiesUncompared: .template("divided-then-deaf", seed: 1)
-            case .lossUnmended: .template("restored-snapshot", seed: 1)
+            case .lossUnrepaired: .template("restored-snapshot", seed: 1)
             case .neverAdoptedBySlot: .template("held-in-file", seed: 1)
             case .guestsForgotten: .template("disabled-and-forgotten", seed: 1)
             case .heldUnrecorded: .template("held-in-file", seed: 1)

@@ -79,7 +79,7 @@
                 .masterThroughGaps:
                 "VIEW-6"
             case .copiesUncompared: "COPY-1"
-            case .lossUnmended: "COPY-2"
+            case .lossUnrepaired: "COPY-2"
             case .neverAdoptedBySlot, .heldUnrecorded, .spentUnrecorded, .guestsForgotten, .cloneRemembered:
                 "INC-1"
             case .unsettledPartition: "FAULT-2"

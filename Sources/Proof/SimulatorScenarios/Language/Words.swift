@@ -49,7 +49,7 @@ enum Words {
 
     static let request = Vocabulary<OperatorRequest>([
         ("leave", .leave), ("stay", .stay), ("disable", .disable), ("enable", .enable),
-        ("disable in an emergency", .emergencyDisable), ("clear its hold-out", .clearQuarantine),
+        ("disable in an emergency", .emergencyDisable), ("clear its quarantine", .clearQuarantine),
         ("form by force", .forceForm), ("give up", .giveUp), ("claim the lock", .claimMaster),
         ("release the lock", .releaseMaster), ("fence for its toolstack", .fenceForToolstack),
         ("shut down by force", .shutDown),
@@ -78,16 +78,16 @@ enum Words {
 
     static let phase = Vocabulary<HostPhase>([
         ("empty", .empty), ("joining", .joining), ("member", .member), ("leaving", .leaving), ("left", .left),
-        ("fenced", .fenced), ("unguarded", .unguarded), ("held-out", .quarantined),
+        ("fenced", .fenced), ("unguarded", .unguarded), ("quarantined", .quarantined),
         ("disabled", .disabled),
     ])
 
     static let obstacle = Vocabulary<JoinObstacle>([
-        ("the statefile", .noStatefile), ("its quarantine", .lateWriteWait), ("being heard", .notHeard),
-        ("all hosts", .waitingForHosts), ("certificates", .notCertified), ("its hold-out", .quarantined),
+        ("the statefile", .noStatefile), ("late writes", .lateWriteWait), ("being heard", .notHeard),
+        ("all hosts", .waitingForHosts), ("certificates", .notCertified), ("its quarantine", .quarantined),
         ("the pool to be enabled", .poolDisabled), ("its watchdog", .watchdog),
         ("its vms to be stopped", .guestsFromBefore), ("a newer version", .olderVersion),
-        ("another host of its name", .otherIncarnation), ("an earlier life", .earlierIncarnation),
+        ("another host of its name", .otherIncarnation), ("an earlier incarnation", .earlierIncarnation),
     ])
 
     /// The phrases of the vocabulary that a blank of this name holds.

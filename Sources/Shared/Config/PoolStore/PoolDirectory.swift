@@ -202,7 +202,9 @@ package final class PoolDirectory {
         }
         untrustedRows.remove(row)
         closedToken = keys.lazy.compactMap { sealed.heading.tokens[SealingKey.name(of: $0.publicKey)] }.first
-        if case .found(let found) = fetched, found.room != header.geometry.hostCount { return .nothing }
+        if case .found(let found) = fetched, found.hostCapacity != header.geometry.hostCount {
+            return .nothing
+        }
         return fetched
     }
 

@@ -31,10 +31,10 @@ extension RestartDecider {
             version: transaction.input.record.version,
             hosts: transaction.plannerHosts()
         )
-        if room.state != state {
-            room = ReservedCapacity(state: state, reasons: held(optional, failures, transaction))
+        if reservedCapacity.state != state {
+            reservedCapacity = ReservedCapacity(state: state, reasons: held(optional, failures, transaction))
         }
-        return room.reasons
+        return reservedCapacity.reasons
     }
 
     /// How many of the configured failures have not happened yet.

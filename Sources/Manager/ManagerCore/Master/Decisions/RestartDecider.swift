@@ -49,7 +49,7 @@ package struct DecisionInput: Sendable {
 /// `StartOrderStatus` says when one ends. A decision takes effect when its write is acknowledged.
 package struct RestartDecider: Sendable {
     var pacing = StartPacing()
-    var room = ReservedCapacity()
+    var reservedCapacity = ReservedCapacity()
     /// When this master first saw the shutdown of each host.
     var shutdownSince: [Int: MonotonicInstant] = [:]
     private(set) var copies = CopyMonitor()
