@@ -132,7 +132,7 @@ def test_a_pool_changes_before_it_is_armed(pool):
     for _ in range(2):
         within(30, "the pool goes live", lambda: pool.holdfast("pool", "ha-enable"))
         pool.holdfast("pool", "ha-disable", "--yes")
-    time.sleep(2)
+    within(30, "all hosts have left", lambda: all(pool.status(host)["phase"] == "left" for host in pool.hosts))
     pool.refuses("has left", "pool", "key", "rotate", "--yes")
     for host in pool.hosts:
         pool.fault("kill-daemon", host)

@@ -89,8 +89,7 @@ def test_a_vm_is_held_if_its_host_does_not_return(pool):
     """Nobody knows what happened to the VM on a host that went down for good while high availability was off."""
     guest = FileGuest(pool, "db").start("lab3")
     FileGuest(pool, "other").start("lab1")
-    pool.holdfast("pool", "ha-disable", "--yes")
-    time.sleep(8)
+    pool.disable()
     pool.power_off("lab3")
     time.sleep(15)
     pool.holdfast("host", "confirm-dead", "lab3", "--yes", "--by", "me")

@@ -129,8 +129,7 @@ def test_services_restart_during_the_copy(pool):
         begin_slow_move(guest)
     pool.refuses("its disks are being moved", "vm", "start", "off")
     assert "its disks are being moved" in pool.virsh("lab3", "start", "off", check=False)
-    pool.fault("kill-manager", "lab3")
-    time.sleep(4)
+    pool.restart_manager("lab3")
     run("kill", "-KILL", pool.pid("lab3", "libvirtd"))
     for guest, source in (live, first), (off, second):
         within(120, "the move has ended", lambda: "stays until you remove it" in guest.history())

@@ -1,5 +1,6 @@
 """An operator's tasks on a pool of three hosts."""
 
+import os
 import subprocess
 import time
 
@@ -119,7 +120,7 @@ def test_a_pool_is_never_half_armed(pool):
     pool.fault("restore-network", "lab3")
     within(30, "the check passes", lambda: pool.holdfast("pool", "ha-enable", "--check"))
     holder = pool.spawn("bash", "-c", HOLD_WATCHDOG, pool.root / "lab2/dev/watchdog", stdin=subprocess.PIPE)
-    time.sleep(1)
+    within(10, "the watchdog is open", lambda: os.path.lexists(f"/proc/{holder.pid}/fd/9"))
     begun = time.monotonic()
     pool.refuses("lab2", "pool", "ha-enable")
     expect(time.monotonic() - begun < 60, "the refusal comes at once")

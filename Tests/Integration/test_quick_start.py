@@ -217,8 +217,9 @@ def test_ceph_under_systemd(pytestconfig, new_containers):
     type_in(site, steps)
     wait_until_whole(site)
     for host in site.hosts:
+        former = host.unit("holdfastd", "MainPID")
         host.run("systemctl", "kill", "-s", "KILL", "--kill-whom=main", "holdfastd")
-        time.sleep(6)
+        within(60, f"{host} has a new daemon", lambda: host.unit("holdfastd", "MainPID") not in (former, "0"))
         wait_until_whole(site)
     assert "stays installed" in first.run("apt-get", "remove", "-y", "holdfast-ceph", check=False).stdout
 

@@ -103,7 +103,7 @@ def test_a_host_that_is_off(pool):
     """A silent host stops the command. Confirmed off, it finds the pool later, although the old statefile is back."""
     before = pool.guests()
     pool.fault("cut-storage", "all")
-    time.sleep(10)
+    pool.wait_until_statefile_is_lost()
     pool.refuses_recovery("requests to its former statefile hang")
     pool.fault("cut-storage", "all", "--error")
     time.sleep(5)

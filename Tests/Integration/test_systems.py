@@ -147,8 +147,9 @@ def test_modular_daemons(new_site, steps):
     migrate_over_ssh(site)
     emulator = emulator_of(first, "web")
     for command in "restart", "kill -s KILL --kill-whom=main":
+        former = first.unit("virtqemud", "MainPID")
         first.run("systemctl", *command.split(), "virtqemud")
-        time.sleep(5)
+        within(60, "a new virtqemud runs", lambda: first.unit("virtqemud", "MainPID") not in (former, "0"))
         wait_until_whole(site)
     assert expect_writes(site.hosts, 2) is first and emulator_of(first, "web") == emulator
     assert not re.search("no-hook|no-migration|libvirt-down", says(first, "pool", "check"))
@@ -181,7 +182,6 @@ def test_modular_daemons(new_site, steps):
     wait_until_whole(site)
     for host in second, third:
         host.run("systemctl", "restart", "virtstoraged", "virtnetworkd", "virtsecretd", "virtnodedevd", "virtnwfilterd")
-    time.sleep(15)
     first.power_off()
     within(120, "db restarts", lambda: place_of(site, "db"))
     expect_writes([second, third], 3)

@@ -18,8 +18,9 @@ def test_wrong_stack(pool):
     pool.cli("lab2", "xapi", "status", "--alert")
     for host in pool.hosts:
         pool.file(host, "/etc/xapi.conf.d/holdfast.conf").unlink()
+    former = pool.pids("lab1", r"xapi\.py")[0]
     pool.xe("toolstack-restart")
-    time.sleep(1)
+    within(30, "the former XAPI has ended", lambda: former not in pool.pids("lab1", r"xapi\.py"))
     pool.wait_for_xapi("lab1")
     pool.xe("pool-ha-enable")
     for host in pool.hosts * 2:

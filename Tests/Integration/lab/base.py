@@ -406,6 +406,13 @@ class Lab:
         expect(found, f"{program} runs on {host}")
         return found[0]
 
+    def restart_manager(self, host):
+        """Kills the manager, and waits until its successor answers."""
+        former = self.pid(host, "holdfast-manager")
+        self.fault("kill-manager", host)
+        within(60, f"{host} has a new manager",
+               lambda: self.pid(host, "holdfast-manager") != former and self.ask_socket(host, "manager", "host-list"))
+
     def processes(self, pattern):
         """The id and the words of each process whose command line matches."""
         lines = run("pgrep", "-af", pattern, check=False).stdout.splitlines()
