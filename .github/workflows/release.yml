@@ -1,4 +1,4 @@
-# Publishes a tag such as v3.0.0. docs/how-to/packages.md says what the repository needs for that.
+# Publishes a tag such as v4.0.0. docs/how-to/packages.md says what the repository needs for that.
 name: Release
 
 on:

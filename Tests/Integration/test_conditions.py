@@ -29,13 +29,13 @@ def test_a_missing_hook_and_a_second_copy(pool):
     within(60, "the pool is protected", lambda: is_protected(pool))
     pool.hook("lab2").chmod(0o644)
     within(30, "every host says so, without an audit", lambda: is_reduced(pool, "no-hook"))
-    within(60, "it is alerted", lambda: pool.alerted("condition", "hook does not guard lab2"))
+    within(60, "it is alerted", lambda: pool.alerted("condition", "lab2 does not run Holdfast's hook"))
     assert 'holdfast_condition{code="no-hook",severity="critical",subject="lab2"} 1' in pool.holdfast("metrics").stdout
     # The second copy gets a disk of its own, so that the case harms no data.
     guest.xml = guest.xml.replace(str(guest.disk), str(guest.new_disk()))
     guest.create("lab2")
     pool.hook("lab2").chmod(0o755)
-    within(30, "the end is alerted", lambda: pool.alerted("condition-ended", "hook does not guard lab2"))
+    within(30, "the end is alerted", lambda: pool.alerted("condition-ended", "lab2 does not run Holdfast's hook"))
     within(60, "the second copy is alerted", lambda: pool.alerted("vm-twice", "db"))
     assert is_reduced(pool, "vm-twice")
 

@@ -27,7 +27,7 @@ package struct GuestTracker: Equatable, Sendable {
     package private(set) var settledPassage = GatePassage.unknown
 
     /// The lifetime of the manager's report that no guest here is the pool's; it repeats every 2 s.
-    private static let wordIncarnation = TimeSpan.seconds(6)
+    private static let reportLifetime = TimeSpan.seconds(6)
 
     /// Creates the history; set `mayHaveInherited` if this run resumes an incarnation of the same boot.
     package init(mayHaveInherited: Bool) { self.mayHaveInherited = mayHaveInherited }
@@ -42,7 +42,7 @@ package struct GuestTracker: Equatable, Sendable {
         now: MonotonicInstant = .distantPast
     ) {
         managerSays = running
-        othersOnlyUntil = hasOnlyOthers ? now + Self.wordIncarnation : .distantPast
+        othersOnlyUntil = hasOnlyOthers ? now + Self.reportLifetime : .distantPast
         if !running { permitUntil = nil }
     }
 

@@ -34,7 +34,8 @@ public import PoolModel
 ///               1      state                 `PoolState`
 ///               1      master                row; 255 for none
 ///               ...    entries               for each row:
-///                 1      bits 0-1 standing, bits 2-5 reason (0 none), bit 7: removed-in follows
+///                 1      bits 0-1 standing, 2-4 reason (0 none), 5 unguarded, 6 vacant or gated,
+///                        7 removed-in follows
 ///                 v      number
 ///                 v      removed in
 ///     end-32  32     message code            HMAC-SHA256 over everything before it

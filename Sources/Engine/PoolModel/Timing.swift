@@ -1,6 +1,6 @@
 /// The single setting from which all protocol times are derived (section 3).
 public enum TimingChoice: Hashable, Sendable {
-    /// For a slow array or a multipath failover of half a minute: the certainly-dead time D is about 75 s.
+    /// For a slow array or a multipath failover of half a minute: the certainly-dead time D is 72 s.
     case conservative
     /// The default profile: the certainly-dead time D is about 21 s.
     case standard

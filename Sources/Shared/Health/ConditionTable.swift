@@ -343,8 +343,8 @@ extension Condition.Kind {
         Self(
             .agentNotVerified,
             .warning,
-            "{agents} (level {level}) was never seen to switch it off",
-            consequence: "Its word is no proof that the host is off, so no restart comes sooner.",
+            "no test has shown that {agents} (fence level {level}) can switch this host off",
+            consequence: "The pool does not trust that level, so it does not speed up a failover.",
             remedy: "Run 'holdfast fence verify HOST' on another host."
         ),
     ]
@@ -454,8 +454,8 @@ extension Condition.Kind {
         Self(
             .multipathRepeatsDenied,
             .critical,
-            "statefile {path} is on multipath or NBD, which can repeat a write, but "
-                + "statefile.path-may-repeat-writes = false says that it does not",
+            "statefile.path-may-repeat-writes is false, but statefile {path} is on multipath or NBD, "
+                + "which can repeat a write",
             consequence: "The VMs of a running host can be started a second time.",
             remedy: "Remove that setting."
         ),
@@ -966,7 +966,7 @@ extension Condition.Kind {
         Self(
             .noHook,
             .critical,
-            "the libvirt hook does not guard {host}: {error}",
+            "libvirt on {host} does not run Holdfast's hook, which checks each start of a VM: {error}",
             consequence: "A start by hand can boot an old definition, or run a VM twice.",
             remedy: "Make sure that /etc/libvirt/hooks/qemu.d/holdfast is executable, then reload {daemon}."
         ),
@@ -975,7 +975,8 @@ extension Condition.Kind {
             .warning,
             "SELinux is enforcing, and the policy module holdfast is not loaded",
             consequence: "SELinux can deny live migrations, and the hook that admits each start.",
-            remedy: "Run '/usr/libexec/holdfast/package-step load-policy' on {host}."
+            remedy: "Run '/usr/libexec/holdfast/package-step load-policy' on {host};"
+                + " after 'make install', that path begins with /usr/local."
         ),
         Self(
             .selinuxBoolean,
@@ -1067,9 +1068,9 @@ extension Condition.Kind {
         Self(
             .vmTwice,
             .critical,
-            "{vm} runs on {hosts}, and together they destroy its disks",
+            "{vm} runs on {hosts} at the same time, which corrupts its disks",
             consequence: "Its data is at risk now.",
-            remedy: "End the wrong one at once, on its host. '{command}' ends all of them.",
+            remedy: "Stop the wrong copy at once with 'virsh destroy'. '{command}' stops all copies.",
             command: "holdfast vm stop {vm}",
             alert: Alert(.vmTwice)
         ),
@@ -1379,10 +1380,10 @@ extension Condition.Kind {
         Self(
             .localNetwork,
             .warning,
-            "its network '{network}' ends at each host",
+            "its network '{network}' is local to each host, and does not connect the hosts",
             consequence:
-                "On another host the VM loses its neighbours on that network, and its forwarded ports.",
-            remedy: "Put the VM on a bridge that all hosts have, or keep the neighbours together with a rule."
+                "After a move, the VM cannot reach that network's other VMs, and loses its forwarded ports.",
+            remedy: "Put the VM on a bridge that all hosts have, or keep those VMs together with a rule."
         ),
         Self(
             .duplicateMAC,

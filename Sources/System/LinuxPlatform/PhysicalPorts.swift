@@ -80,7 +80,7 @@ private enum OpenVSwitch {
     private static let program = "/usr/bin/ovs-vsctl"
     private static let database = "/run/openvswitch/db.sock"
     /// How long an answer is reused.
-    private static let answerIncarnation = TimeSpan.seconds(5)
+    private static let answerLifetime = TimeSpan.seconds(5)
     private static let known = Mutex(Answer())
 
     private struct Answer {
@@ -96,7 +96,7 @@ private enum OpenVSwitch {
     static func uplinks(of port: String, _ root: String) -> [String] {
         known.withLock { known in
             let now = BootClock().now()
-            if now - known.at > answerIncarnation || !known.interfaces.contains(port),
+            if now - known.at > answerLifetime || !known.interfaces.contains(port),
                 SmallFile.exists(database)
             {
                 let interfaces = Set(((try? Directory.names(in: root)) ?? []) + [port])

@@ -61,7 +61,7 @@ struct MasterChangeTests {
     func doubt() {
         var pool = PoolFixture()
         var decider = RestartDecider()
-        pool.doubtedBefore = pool.record.version
+        pool.unverifiedBefore = pool.record.version
         pool.reports[2]?.seen = .zero
         pool.register("db", with: &decider)
         #expect(pool.place("db") == nil)

@@ -11,7 +11,7 @@ struct PoolFixture {
     var record: PoolRecord
     var reports: [Int: ManagerReport] = [:]
     var silent: Set<Int> = []
-    var doubtedBefore: RecordVersion?
+    var unverifiedBefore: RecordVersion?
     /// Each host has always just asked its hypervisor, so that no start waits for a search.
     var searchesAtOnce = true
     var seconds = 1000.0
@@ -91,7 +91,7 @@ struct PoolFixture {
             wallSeconds: Int64(seconds)
         )
         input.silent = silent
-        input.doubtedBefore = doubtedBefore
+        input.unverifiedBefore = unverifiedBefore
         input.budget = budget
         let (changes, record) = decider.decide(input)
         self.record = record

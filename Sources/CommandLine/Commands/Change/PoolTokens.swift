@@ -126,7 +126,7 @@ struct TokenUses: ParsableArguments {
 
 /// A token that was just made; this is the only place where it is known.
 struct NewToken {
-    static let usualIncarnation = TimeSpan.seconds(4 * 3600)
+    static let usualLifetime = TimeSpan.seconds(4 * 3600)
 
     private let text: String
     let record: JoinToken

@@ -77,7 +77,7 @@ struct PoolCreate: ParsableCommand {
             ?? confirmation.answer("Where is the statefile (\(StatefileAddress.forms))?", "--statefile")
         var setup = try HostSetup(host, statefile: place)
         let token = try NewToken(
-            lasting: NewToken.usualIncarnation,
+            lasting: NewToken.usualLifetime,
             limit: uses.count,
             maker: setup.host.publicKey
         )

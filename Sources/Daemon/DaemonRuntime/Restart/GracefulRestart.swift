@@ -18,7 +18,7 @@ struct GracefulRestart {
     /// When the installed program last passed its check; nil if it has not, or has failed since.
     private var passedAt: MonotonicInstant?
     /// How long a passed check counts while the restart waits for its turn.
-    private static let checkIncarnation = TimeSpan.seconds(30)
+    private static let checkLifetime = TimeSpan.seconds(30)
 
     /// Whether the engine is to prepare the restart.
     var isFit: Bool { passedAt != nil }
@@ -47,7 +47,7 @@ struct GracefulRestart {
             obstacle = GracefulRestart.obstacle(outcome, isArmed: isArmed)
             passedAt = obstacle == nil ? now : nil
         }
-        let hasPassed = passedAt.map { now - $0 < Self.checkIncarnation } ?? false
+        let hasPassed = passedAt.map { now - $0 < Self.checkLifetime } ?? false
         if hasPassed, status?.mayRestart ?? true {
             // Seconds have passed. The restart may have been cancelled or replaced by a shutdown.
             return GracefulRestart.isStillWanted() ? .begin : .takenBack

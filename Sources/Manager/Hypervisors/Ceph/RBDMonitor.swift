@@ -29,7 +29,7 @@ final class RBDMonitor: Sendable {
     private let changed: @Sendable () -> Void
 
     /// How long a start may rely on a check.
-    private static let startCheckIncarnation = TimeSpan.seconds(5)
+    private static let startCheckLifetime = TimeSpan.seconds(5)
 
     init(monitor: LibvirtMonitor, changed: @escaping @Sendable () -> Void) throws(SystemError) {
         self.monitor = monitor
@@ -110,7 +110,7 @@ final class RBDMonitor: Sendable {
         let known = startChecks.withLock { $0[uuid] }.flatMap { $0.request == request ? $0 : nil }
         let startCheck = known ?? StartCheck(request: request, obstacle: asking, checkedAt: .distantPast)
         let age = now - (startCheck.checkedAt ?? now)
-        guard startCheck.obstacle != nil || age > RBDMonitor.startCheckIncarnation else { return }
+        guard startCheck.obstacle != nil || age > RBDMonitor.startCheckLifetime else { return }
         if age >= .seconds(1), let connection = monitor.connection {
             startChecks.withLock {
                 $0[uuid] = StartCheck(request: request, obstacle: startCheck.obstacle ?? asking)

@@ -43,7 +43,7 @@ extension ReportBuilder {
                 report.stateDirectory = vm.needs?.suggestedStateDirectory
             }
             addHosts(hosts, for: vm, transaction, to: &report)
-            if let doubt = vm.preconditions.holds.reason { add(.vmBlocked, ["reason": doubt]) }
+            if let reason = vm.preconditions.holds.reason { add(.vmBlocked, ["reason": reason]) }
             if let text = transaction.comingBinding(of: vm) { add(.vmObstacle, ["reason": text]) }
             if let rival = users.rival(of: vm) { add(.vmObstacle, ["reason": rival.description]) }
             if let reason = transaction.migrationBlocker(of: vm) ?? transaction.migrationRefusal(of: vm) {
@@ -182,7 +182,7 @@ extension RecordTransaction {
 
     /// Why the loss of `host` would keep the VM down, whatever memory is free; nil if it would not.
     func risk(of vm: VMEntry, on host: Int) -> String? {
-        if let doubt = vm.preconditions.holds.reason { return doubt }
+        if let reason = vm.preconditions.holds.reason { return reason }
         let others = input.liveset.members.keys.sorted().filter { $0 != host }
         guard !others.isEmpty, others.allSatisfy({ obstacle(to: vm, on: $0) != nil }) else { return nil }
         return others.prefix(3).compactMap { row in obstacle(to: vm, on: row).map { "\(name(row)) \($0)" } }

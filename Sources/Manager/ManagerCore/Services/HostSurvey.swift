@@ -6,7 +6,7 @@ import PoolModel
 /// What a worker has found out about this host.
 package struct HostFindings: Sendable {
     package var storage: HostStorage
-    /// What keeps the daemon from its watchdog; nil if that was not asked.
+    /// The reasons why the daemon cannot open its watchdog; nil if that was not checked.
     package var watchdogObstacles: [String]?
     /// What libvirt's files show.
     package var libvirt: HostAudit.Libvirt?

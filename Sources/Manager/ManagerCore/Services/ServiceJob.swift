@@ -42,7 +42,7 @@ package indirect enum ServiceJob: Sendable {
     }
 }
 
-/// What the services keep for the manager's next run, each in a file of its own.
+/// State that the service loop saves across restarts of the manager; each case has its own file.
 package enum ServiceFile: Hashable, Sendable {
     case trust(AgentTrust)
     case incident(IncidentMark?)

@@ -136,7 +136,8 @@ struct OwnershipState: Hashable {
         ownership.ownerLacksDefinition = hosts[record.owner].report.isMissing
         // A copy with an earlier disk is known to be old ([OWN-5]).
         let hasNewerCopy = hosts.contains { $0.report.hasCopy && $0.report.copyDisk > record.definition.disk }
-        ownership.isHeld = record.hasOutdatedDisk || hasNewerCopy && ownership.doubtsCopy(isOvertaken: false)
+        ownership.isHeld =
+            record.hasOutdatedDisk || hasNewerCopy && ownership.isBlockedByCopy(isOvertaken: false)
         ownership.hasOutdatedDisk = record.hasOutdatedDisk
         for (host, machine) in hosts.enumerated() where machine.isOn {
             let report = machine.report

@@ -167,8 +167,8 @@ extension Template {
         world.cutStorage(of: 4)
         world.cutLinks(between: 4, and: 2)
         world.run(for: world.settings.timing.certainlyDead * 2)
-        let incarnations = world.fenceCount(of: 4) == 0
-        return stage.expect(incarnations, "the host without storage lives on vouches", in: world)
+        let survives = world.fenceCount(of: 4) == 0
+        return stage.expect(survives, "the host without storage lives on vouches", in: world)
             ? world : nil
     }
 

@@ -19,7 +19,7 @@ package enum StatefileAddress: Hashable, Sendable, CustomStringConvertible {
     /// Objects in a Ceph pool.
     case rados(RADOSAddress)
 
-    /// The forms, for messages and help.
+    /// The accepted syntaxes of a statefile address, for error messages and help.
     package static let forms = """
         a path, iscsi://[user@]portal[:port][,portal2[:port]]/target/lun, \
         nfs://server/directory[?nfsport=&mountport=&uid=&gid=], or rados://pool[/namespace]/name[?user=&conf=]

@@ -192,8 +192,8 @@ struct HomeDecider {
             hasOtherDisks ? OtherDisks(digest: domain.digest ?? "", disks: compared.disks) : nil
         // Remove the copy to make way for the start; the driver saves it first.
         if isStarting {
-            let isInDoubt = otherDisks[vm.uuid].map { vm.doubts($0, on: seen.own, ownership) } == true
-            return isInDoubt ? [] : [.undefine(uuid: vm.uuid)]
+            let isBlocked = otherDisks[vm.uuid].map { vm.isBlocked(by: $0, on: seen.own, ownership) } == true
+            return isBlocked ? [] : [.undefine(uuid: vm.uuid)]
         }
         // Keep the copy until the VM has a home, because the master may choose it.
         guard let home = vm.ownership.home?.host else { return [] }

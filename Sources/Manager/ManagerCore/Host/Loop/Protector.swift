@@ -134,8 +134,8 @@ final class Protector: LoopPart {
                 )
                 continue
             }
-            if let doubt = doubt(aboutCopy: domain, isChosen: isChosen) {
-                refusals.append("'\(domain.name)' is not protected: \(doubt)")
+            if let refusal = refusal(ofCopy: domain, isChosen: isChosen) {
+                refusals.append("'\(domain.name)' is not protected: \(refusal)")
                 continue
             }
             var registration = Registration(name: domain.name, spec: spec, definition: live.text)
@@ -162,7 +162,7 @@ final class Protector: LoopPart {
     }
 
     /// Why this host's definition may not be the VM's newest; nil if it runs here, or no other host has one.
-    private func doubt(aboutCopy domain: KnownDomain, isChosen: Bool) -> String? {
+    private func refusal(ofCopy domain: KnownDomain, isChosen: Bool) -> String? {
         guard !domain.isRunning else { return nil }
         let copies = workingReports.compactMapValues { $0.homes?.others?.first { $0.uuid == domain.uuid } }
         if let row = copies.filter(\.value.isRunning).keys.min() {

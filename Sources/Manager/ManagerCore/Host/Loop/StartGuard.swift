@@ -245,7 +245,7 @@ final class StartGuard: LoopPart {
                 ownership.ownerKeepsRunning = source == .keepsRunning
             }
             if start.attempt.isAllowed {
-                // A forced start overrules doubts and silent hosts, but not what a working host reports.
+                // A forced start overrules holds and silent hosts, but not what a working host reports.
                 vm.preconditions.holds.removeAll { $0.ends(with: .found) || $0.hostOfCopy != nil }
                 ownership.hasOutdatedDisk = false
                 ownership.hasLeft = false
@@ -326,8 +326,8 @@ final class StartGuard: LoopPart {
         guard !vm.hasMovedOn(from: order.host) else {
             return .failed(name: vm.name, reason: "somebody has migrated it since the order was given")
         }
-        if order.arrival == nil, let doubt = vm.preconditions.holds.first(where: { $0.hostOfCopy != nil }) {
-            return .held(name: vm.name, doubt)
+        if order.arrival == nil, let hold = vm.preconditions.holds.first(where: { $0.hostOfCopy != nil }) {
+            return .held(name: vm.name, hold)
         }
         if let domain = driver.domains?[spec.uuid], !domain.isRunning, !homes.isSettled(vm),
             !settings.mutation.staleCopyKept

@@ -294,7 +294,7 @@ package struct ManagerState: Sendable {
             wallSeconds: wallSeconds
         )
         input.silent = silentHosts
-        input.doubtedBefore = isRecordComplete ? nil : takenOver
+        input.unverifiedBefore = isRecordComplete ? nil : takenOver
         input.budget = budget
         input.mutation = orders.mutation
         let decision = decider.decide(input)

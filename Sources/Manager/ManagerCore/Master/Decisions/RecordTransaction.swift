@@ -105,7 +105,7 @@ struct RecordTransaction {
     /// master, it ignores lost orders and reports what it runs. Every host that may be alive must do so
     /// first.
     func recordObstacle() -> WaitReason? {
-        guard let since = [input.doubtedBefore, record.restoredIn].compactMap({ $0 }).max() else {
+        guard let since = [input.unverifiedBefore, record.restoredIn].compactMap({ $0 }).max() else {
             return nil
         }
         let mute = input.liveset.liveset.filter { host in
@@ -113,7 +113,7 @@ struct RecordTransaction {
             return report.seen < since
         }
         guard !mute.isEmpty else { return nil }
-        return .recordUnverified(hosts: mute.sorted().map(name), isRestored: input.doubtedBefore == nil)
+        return .recordUnverified(hosts: mute.sorted().map(name), isRestored: input.unverifiedBefore == nil)
     }
 
     /// Why imported VMs must wait: the backup's hosts may run them without being members of this pool.

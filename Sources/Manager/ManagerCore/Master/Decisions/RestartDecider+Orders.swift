@@ -20,12 +20,12 @@ extension RestartDecider {
         var waiting = transaction.record.vms.filter(\.needsStart)
         guard transaction.isActive, !waiting.isEmpty else { return ordering }
         let index = ClashIndex(transaction.record.vms)
-        let (doubt, absent) = (transaction.recordObstacle(), transaction.importObstacle())
+        let (unverified, absent) = (transaction.recordObstacle(), transaction.importObstacle())
         for vm in waiting {
             // An import casts no doubt on VMs that the pool has run itself.
-            let isDoubted = transaction.input.doubtedBefore != nil || vm.release == nil
+            let isAffected = transaction.input.unverifiedBefore != nil || vm.release == nil
             ordering.reasons[vm.name] =
-                (isDoubted ? doubt : nil) ?? (vm.release == nil ? absent : nil)
+                (isAffected ? unverified : nil) ?? (vm.release == nil ? absent : nil)
                 ?? transaction.startObstacle(vm, among: index)
         }
         waiting.removeAll { ordering.reasons[$0.name] != nil }

@@ -14,7 +14,7 @@ package struct DecisionInput: Sendable {
     /// The first trustworthy record version after a takeover that found a damaged area.
     ///
     /// That area may have held a newer record.
-    package var doubtedBefore: RecordVersion?
+    package var unverifiedBefore: RecordVersion?
     /// The space that definitions and entries may use in a record area.
     package var budget = RecordBudget(bytes: 256 << 10)
     /// This host's clock.

@@ -64,9 +64,9 @@ extension RecordTransaction {
 
 extension VMEntry {
     /// Whether this copy on `host` leaves in doubt which definition is the newest.
-    func doubts(_ copy: OtherDisks, on host: Int, _ ownership: Ownership) -> Bool {
+    func isBlocked(by copy: OtherDisks, on host: Int, _ ownership: Ownership) -> Bool {
         preconditions.overrides?.trustsRecord != true
-            && ownership.doubtsCopy(
+            && ownership.isBlockedByCopy(
                 isOvertaken: self.ownership.handovers?.overtakenCopies?[host] == copy.digest
             )
     }
@@ -79,15 +79,15 @@ extension VMEntry {
         _ ownership: Ownership
     ) {
         let recorded = needs?.writtenDisks ?? []
-        var doubt: [Hold] = []
+        var holds: [Hold] = []
         if let copy, !runs, self.ownership.home?.host != host, Set(copy.disks) != recorded,
-            doubts(copy, on: host, ownership)
+            isBlocked(by: copy, on: host, ownership)
         {
             self.ownership.handovers?.overtakenCopies?[host] = nil
             let (new, old) = (copy.disks.filter { !recorded.contains($0) }, recorded.subtracting(copy.disks))
-            doubt = [.definitionAmbiguous(host: name, disks: new, recorded: old.sorted())]
+            holds = [.definitionAmbiguous(host: name, disks: new, recorded: old.sorted())]
         }
-        preconditions.holds.replace(endedBy: .copyCompared(host: name), with: doubt)
+        preconditions.holds.replace(endedBy: .copyCompared(host: name), with: holds)
     }
 }
 

@@ -180,8 +180,8 @@ extension PoolRecord {
             autostarts: vm.ownership.autostarts == true && vm.preconditions.holds.isEmpty
         )
         if vm.storage.trail?.left.isEmpty == false { entry.diskTrail = vm.storage.trail }
-        let doubts = vm.preconditions.holds.filter { !$0.candidates.isEmpty }
-        if !doubts.isEmpty { entry.holds = doubts }
+        let holds = vm.preconditions.holds.filter { !$0.candidates.isEmpty }
+        if !holds.isEmpty { entry.holds = holds }
         var all = Array(((released ?? []).filter { $0.uuid != vm.uuid } + [entry]).suffix(ReleasedVM.limit))
         let withDisks = all.indices.filter { all[$0].diskTrail != nil || all[$0].holds != nil }
         for index in withDisks.dropLast(ReleasedVM.diskLimit) {

@@ -147,7 +147,7 @@ package struct Ownership: Sendable {
     /// Whether a definition with other disks, on a host that is not the owner, holds a stopped VM ([OWN-4]).
     ///
     /// `isOvertaken` says that the VM has run on its recorded disks since that copy was seen.
-    package func doubtsCopy(isOvertaken: Bool) -> Bool {
+    package func isBlockedByCopy(isOvertaken: Bool) -> Bool {
         !mutation.otherDisksIgnored && (!isOvertaken || ownerLacksDefinition)
     }
 
