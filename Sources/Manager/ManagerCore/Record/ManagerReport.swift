@@ -64,6 +64,8 @@ package struct ManagerReport: Codable, Hashable, Sendable {
     package var epoch: UInt64 = 0
     /// The newest record that the manager acts on: it acts on nothing older any more.
     package var seen = RecordVersion.zero
+    /// The version of this host's local copy of the record, while that is newer than the record in its area.
+    package var unwrittenCopy: RecordVersion?
     /// What runs, with every start begun or pending.
     package var running: [RunningGuest] = []
     /// The outcome of the orders that the record still holds.

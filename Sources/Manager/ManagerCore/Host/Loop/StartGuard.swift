@@ -167,6 +167,12 @@ final class StartGuard: LoopPart {
         claim(&start, uuid, isPoolVM: vm != nil, followed, shared)
         let isRecorded = core.map { start.pending?.isRecorded($0) == true } ?? false
         if let refusal = ownersVerdict(on: start, followed, shared, isRecorded: isRecorded) { return refusal }
+        if !start.attempt.isAllowed, let other = core?.hostWithCopy(newerThan: followed.record.version) {
+            return .wait(
+                "\(name(other)) has a newer pool record than this host, and the new statefile does not"
+                    + " have it yet; try again when high availability is on"
+            )
+        }
         // A forced start passes without a recorded claim, but only after `decisionLimit`.
         if start.attempt.isAllowed, !isRecorded, host.now() - start.request.askedAt <= StartHook.decisionLimit
         {

@@ -35,6 +35,12 @@ extension ManagerState {
     /// Whether the pool has a new statefile from `pool recover`, and no master has written to it yet.
     var isRecovering: Bool { newestRecord?.recoveries ?? 0 < liveset?.recoveries ?? 0 }
 
+    /// A host whose local copy is newer than `version`, and not on the new statefile yet ([REC-2]).
+    func hostWithCopy(newerThan version: RecordVersion) -> Int? {
+        guard isRecovering, !orders.mutation.copiesNotAwaited else { return nil }
+        return payloads.filter { $1.report.unwrittenCopy ?? .zero > version }.keys.min()
+    }
+
     /// The members that have not put their local copies on the new statefile; any copy may be the newest
     /// ([REC-2]).
     var awaitedCopies: [Int] {

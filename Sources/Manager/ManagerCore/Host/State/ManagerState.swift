@@ -330,7 +330,13 @@ package struct ManagerState: Sendable {
         )
     }
 
-    private var payload: RecordPayload { RecordPayload(report: report, master: newestKnown) }
+    private var payload: RecordPayload {
+        var payload = RecordPayload(report: report, master: newestKnown)
+        if let version = kept?.version, version > payload.master?.version ?? .zero {
+            payload.report.unwrittenCopy = version
+        }
+        return payload
+    }
 
     /// The next write of this host's area, if there is anything to say and none is in flight.
     package mutating func nextWrite() -> AreaWrite? {
