@@ -43,6 +43,8 @@ struct TrueAccount {
     var isPlayed = false
     /// The hosts whose managers have hung.
     var unwatched = HostSet()
+    /// How often the storage has refused each take-over.
+    var busyAnswers: [LockReleaseDecider.Target: Int] = [:]
     var judged = (outages: 0, restarts: 0)
 }
 
@@ -193,12 +195,21 @@ extension World {
             protected: judgeStandbys(atDeathOf: victim, report),
             victim: victim,
             members: view.liveset?.members ?? [:],
-            hadPendingChecks: view.liveset?.members.keys.contains {
-                view.core?.payloads[$0]?.report.hypervisor?.standby.isPending != false
-            } == true,
+            hadPendingChecks: hasPendingChecks(view, report),
             limit: wait + 10,
             dueAt: seconds + wait + 10
         )
+    }
+
+    /// Whether a host reports a pending check, or `why` shows one, as it does just after a join.
+    private func hasPendingChecks(_ view: ManagerView, _ report: HostLossReport) -> Bool {
+        let isReported = view.liveset?.members.keys.contains {
+            view.core?.payloads[$0]?.report.hypervisor?.standby.isPending != false
+        }
+        let builder = ReportBuilder(view)
+        return isReported == true
+            || report.restarts.flatMap { builder.why($0.vm) { _ in "" }?.standbys ?? [] }.flatMap(\.checks)
+                .contains { $0.reason == UnknownCause.pending.reason }
     }
 
     /// A forecast counts from the last sign of life, and the network can deliver one long after the death.
@@ -208,10 +219,10 @@ extension World {
     }
 
     /// The model's file server is slow and often busy, so a start is due after its last answer.
-    func postponeForecastForLocks() {
+    func postponeForecastForLocks(by wait: TimeSpan = .zero) {
         guard let forecast = account.forecast else { return }
         let rest = Double(forecast.restarts.last?.afterSeconds ?? 0)
-        account.forecast?.dueAt = max(forecast.dueAt, seconds + rest + 10)
+        account.forecast?.dueAt = max(forecast.dueAt, seconds + wait.inSeconds + rest + 10)
     }
 
     /// A late write is a sign of life too; an old one that is repeated can also hide the victim's gate.

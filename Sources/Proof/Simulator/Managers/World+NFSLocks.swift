@@ -46,7 +46,10 @@ extension World {
         -> String?
     {
         guard !managerRandom.oneIn(5) else {
-            postponeForecastForLocks()
+            account.busyAnswers[target, default: 0] += 1
+            // After the last try, the VMs wait for the lease, as the alert says.
+            let isLast = account.busyAnswers[target] == LockReleaseDecider.attempts
+            postponeForecastForLocks(by: isLast ? World.nfsLease : .zero)
             return "the server is busy"
         }
         if case .ceph(let clients) = target.client {

@@ -106,6 +106,14 @@ extension World {
         }
     }
 
+    /// Whether the master has set memory aside for a VM, which only waits for its turn.
+    private func hasPlace(_ wait: WaitReason?) -> Bool {
+        switch wait {
+        case .suspect, .earlierGroup: true
+        default: false
+        }
+    }
+
     private func checkPromise(_ view: ManagerView, _ record: PoolRecord, _ liveset: LivesetSnapshot) {
         let reports = ReportBuilder(view)
         let unfit = reports.hosts(now: .distantPast, wallSeconds: 0).hosts.filter { $0.obstacle != nil }
@@ -117,6 +125,7 @@ extension World {
                 record.history.count >= promise.historyCount
                 && news.allSatisfy { [.hostLost, .ordered, .running].contains($0.kind) }
                 && !news.contains { $0.kind == .ordered && promise.bound.contains($0.vm) }
+                && !promise.bound.contains { hasPlace(record.vm($0)?.wait) }
             promise.historyCount = record.history.count
             for (row, number) in promise.members {
                 let objection = unfit.first { $0.name == liveset.name(row) }?.obstacle

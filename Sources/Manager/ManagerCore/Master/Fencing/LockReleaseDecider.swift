@@ -35,7 +35,8 @@ package struct LockReleaseDecider: Sendable {
     ///
     /// Later, its leases have run out, and it may run outside the pool.
     private static let window = TimeSpan.seconds(300)
-    private static let attempts = 5
+    /// How often a take-over is tried.
+    package static let attempts = 5
     private static let pause = TimeSpan.seconds(2)
 
     package init() {}
