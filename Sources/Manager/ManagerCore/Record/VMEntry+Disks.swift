@@ -63,6 +63,21 @@ extension VMEntry {
     }
 }
 
+extension DiskTrail {
+    /// Follows a guest that writes `open`, while its hypervisor says that it writes `listed`.
+    ///
+    /// The guest may have come to a listed disk, and left it again, since this host last looked.
+    fileprivate mutating func update(open: Set<String>, listed: Set<String>) {
+        let former = self
+        update(open: open)
+        guard !listed.isSubset(of: open), !open.isSubset(of: listed), holds(writing: listed.contains).isEmpty
+        else { return }
+        self = former
+        update(open: listed)
+        update(open: open)
+    }
+}
+
 extension NewDefinition {
     /// What a host must report of `live`; nil if the record has all of it.
     ///
@@ -77,7 +92,9 @@ extension NewDefinition {
         let last = former?.basedOn == vm.definitionHash ? former?.needs : vm.needs
         let isKnownToErr =
             live.needs?.writtenDisks == last?.writtenDisks && !trail.holds(booting: live.needs).isEmpty
-        if let open = live.emulatorDisks ?? (isKnownToErr ? nil : live.openDisks) { trail.update(open: open) }
+        if let open = live.emulatorDisks ?? (isKnownToErr ? nil : live.openDisks) {
+            trail.update(open: open, listed: live.openDisks ?? open)
+        }
         guard live.text != recorded || trail != known else { return nil }
         self.init(text: live.text, basedOn: vm.definitionHash, needs: live.needs)
         if trail != known { diskTrail = trail }
