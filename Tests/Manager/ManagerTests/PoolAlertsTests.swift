@@ -139,7 +139,7 @@ struct PoolAlertsTests {
         #expect(watch.look().isEmpty)
         let found = watch.look(after: 6)
         #expect(found.map(\.kind) == [.vmTwice])
-        #expect(found.first?.message.hasPrefix("db runs on lab2 and on lab3, ") == true)
+        #expect(found.first?.message.hasPrefix("db runs on lab2 and on lab3 at the same time") == true)
         #expect(watch.look(after: 60).isEmpty && watch.standing == [.vmTwice])
         watch.fixture.end("db")
         watch.fixture.decide(&watch.decider)

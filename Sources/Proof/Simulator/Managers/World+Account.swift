@@ -25,6 +25,7 @@ struct TrueAccount {
         /// The VMs that were called protected.
         let protected: Set<String>
         let victim: SimulatedHost
+        let wasGated: Bool
         let members: [Int: UInt32]
         /// A host still lacked results, so it ranked last then, and may not at the failover.
         let hadPendingChecks: Bool
@@ -194,6 +195,7 @@ extension World {
             restarts: report.restarts,
             protected: judgeStandbys(atDeathOf: victim, report),
             victim: victim,
+            wasGated: victim.gate != nil,
             members: view.liveset?.members ?? [:],
             hadPendingChecks: hasPendingChecks(view, report),
             limit: wait + 10,
@@ -225,10 +227,12 @@ extension World {
         account.forecast?.dueAt = max(forecast.dueAt, seconds + wait.inSeconds + rest + 10)
     }
 
-    /// A late write is a sign of life too; an old one that is repeated can also hide the victim's gate.
+    /// A late write is a sign of life too; a torn or repeated one can also hide the victim's gate.
     func reviseForecast(atLateWriteOf host: SimulatedHost) {
         postponeForecast(hearing: host.index)
-        if account.forecast?.victim === host, settings.storage.repeatsOneIn > 0 { account.forecast = nil }
+        guard let forecast = account.forecast, forecast.victim === host else { return }
+        let isTorn = forecast.wasGated && disk(of: host).slot(of: host.index).rejection != nil
+        if isTorn || settings.storage.repeatsOneIn > 0 { account.forecast = nil }
     }
 
     /// The forecast, while its victim is the only host that has failed, and no VM has begun to migrate.
