@@ -63,13 +63,15 @@ def test_a_migration_that_is_given_up_leaves_the_disk_alone(pool):
     belongs_to_the_emulator(guest.disk)
 
 
-@pytest.mark.needs("strace")
-def test_a_snapshot_that_libvirt_has_forgotten(pool):
-    """libvirtd dies while QEMU flushes the disk for a snapshot. QEMU goes on to the overlay, and libvirt names the base."""
+def guest_that_never_flushes(pool):
+    """On IDE the firmware leaves the write cache on, so only a snapshot flushes."""
     guest = FileGuest(pool, "shop")
-    # On IDE the firmware leaves the write cache on, so only the snapshot flushes.
     guest.xml = guest.xml.replace("directsync", "none").replace("dev='vdb' bus='virtio'", "dev='hda' bus='ide'")
-    guest.at_work("lab2")
+    return guest.at_work("lab2")
+
+
+def interrupt_a_snapshot(pool, guest):
+    """libvirtd dies while QEMU flushes the disk. QEMU goes on to the overlay, and libvirt names the base. Returns both."""
     # No search finds an overlay in this folder.
     (folder := pool.shared / "far/away").mkdir(parents=True)
     base, overlay, daemon = guest.disk, folder / "overlay", pool.pid("lab2", "libvirtd")
@@ -81,6 +83,13 @@ def test_a_snapshot_that_libvirt_has_forgotten(pool):
         expect(slow.poll() is None, "strace runs")
     run("kill", "-KILL", daemon)
     slow.kill()
+    return base, overlay
+
+
+@pytest.mark.needs("strace")
+def test_a_snapshot_that_libvirt_has_forgotten(pool):
+    guest = guest_that_never_flushes(pool)
+    base, overlay = interrupt_a_snapshot(pool, guest)
     guest.says(f"but it last wrote to {overlay}")
     expect(str(base) in pool.virsh("lab2", "domblklist", "shop"), "libvirt names a disk that QEMU has left")
     pool.refuses(str(overlay), "status")
@@ -97,6 +106,23 @@ def test_a_snapshot_that_libvirt_has_forgotten(pool):
     old, new = base.read_bytes(), overlay.read_bytes()
     within(60, "it writes to the overlay", lambda: overlay.read_bytes() != new)
     assert base.read_bytes() == old
+
+
+@pytest.mark.needs("strace")
+@pytest.mark.soak("the previous case, and the scenario two-changes-of-a-disk-between-looks")
+def test_a_forgotten_snapshot_of_a_disk_that_the_pool_never_saw(pool):
+    guest = guest_that_never_flushes(pool)
+    pool.hide_libvirt("lab2")
+    run("kill", "-STOP", manager := pool.pid("lab2", "holdfast-manager"))
+    guest.disk = guest.new_path()
+    pool.virsh("lab2", "blockcopy", "shop", "hda", guest.disk, "--format", "raw", "--transient-job", "--wait", "--pivot")
+    base, overlay = interrupt_a_snapshot(pool, guest)
+    within(60, "libvirtd is back", lambda: str(base) in pool.virsh("lab2", "domblklist", "shop"))
+    run("kill", "-CONT", manager)
+    guest.wait_until_recorded(base)
+    happens(20, lambda: f"but it last wrote to {overlay}" in guest.entry["note"])
+    pool.power_off("lab2")
+    guest.stays_down("needs the operator", base)
 
 
 def with_an_idle_disk(pool, name):
