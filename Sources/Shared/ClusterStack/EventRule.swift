@@ -50,7 +50,9 @@ package struct EventRule: Sendable {
 
     /// The events to report now, with their times; `status` is that of a host that is online.
     package mutating func step(_ status: EngineStatus) -> [(event: StackEvent, at: MonotonicInstant)] {
+        let isWitnessed = hasReturnedToSurvivors(status)
         let events = fences(status) + storageLosses(status) + lockMoves(status)
+        guard !isWitnessed else { return [] }
         kept = Array((kept + events.map { ($0, status.takenAt) }).suffix(2 * HostIndex.limit))
         guard let master = status.view.master else { return [] }
         guard master != status.own else { return exchange(&kept, with: []) }
@@ -59,6 +61,16 @@ package struct EventRule: Sendable {
         let heardAt = status.peers[master].lastHeartbeat ?? .distantPast
         kept.removeAll { heardAt > $0.at + EventRule.interval * 3 }
         return []
+    }
+
+    /// Whether this is the first step of a new incarnation, and another member has lived through its absence.
+    ///
+    /// That member has found what changed meanwhile, and when it did.
+    private func hasReturnedToSurvivors(_ status: EngineStatus) -> Bool {
+        func isRemembered(_ host: HostIndex) -> Bool {
+            memory.incarnations[host]?.number == UInt64(status.view.entries[host].number.rawValue)
+        }
+        return !isRemembered(status.own) && status.view.members.contains(where: isRemembered)
     }
 
     private mutating func fences(_ status: EngineStatus) -> [StackEvent] {

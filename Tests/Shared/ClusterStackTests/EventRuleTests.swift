@@ -64,6 +64,18 @@ struct EventRuleTests {
         #expect(bench.fences.sorted() == ["0 silent", "2 silent"])
     }
 
+    @Test(arguments: [0, 1])
+    func aHostThatHasJustReturnedDoesNotReportItsDeathAgain(host: Int) throws {
+        let bench = try Bench()
+        bench.pool.world.powerOff(host)
+        bench.run(100)
+        bench.pool.world.powerOn(host)
+        for _ in 0..<50 where !bench.pool.isWhole { bench.run(2) }
+        bench.pool.world.powerOff(2)
+        bench.run(300)
+        #expect(bench.fences == ["\(host) silent", "2 silent"])
+    }
+
     @Test func aHandoverIsReportedOnce() throws {
         let bench = try Bench()
         bench.pool.handOver(2)
