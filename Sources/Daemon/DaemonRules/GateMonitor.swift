@@ -35,13 +35,16 @@ package enum GateFlaw: Sendable {
 ///
 /// The daemon and the simulator run this type. The monitor never moves the deadline: only the fence loop does
 /// that.
-package struct GateMonitor {
+package struct GateMonitor: Sendable {
     /// Whether the gate is in force, as far as the monitor can publish; nil while that is unknown.
     package private(set) var holds: Bool?
     /// Why the gate is not in force.
     package private(set) var obstacle: GateObstacle?
     /// What the last turn found wrong with the closed gate.
     package private(set) var flaw: GateFlaw?
+    /// The last time for which the gate was closed, once it is open again.
+    package private(set) var lastClosure: Range<MonotonicInstant>?
+    private var closedAt: MonotonicInstant?
     /// Whether the seal is set; nil until the first look, because a former run may have left a seal.
     private var isSealed: Bool?
     /// A barrier has been missing since the gate closed, so this host must reset.
@@ -68,6 +71,9 @@ package struct GateMonitor {
     ) -> MonotonicInstant {
         let deadline = barriers.deadline ?? .distantFuture
         let isClosed = barriers.isInPlace && now >= deadline
+        if let since = exchange(&closedAt, with: isClosed ? closedAt ?? deadline : nil), !isClosed {
+            lastClosure = since..<now
+        }
         if now - (failure?.at ?? now) > Self.retryPause { failure = nil }
         let isDue = passage == .passes && failure == nil && now < deadline && deadline != .distantFuture
         do throws(GateObstacle) {

@@ -9,7 +9,15 @@ extension LivesetReport {
     }
 
     /// What the manager needs to know of the engine's status.
-    package init(_ engine: EngineStatus, hosts: [String], isFencing: Bool) {
+    ///
+    /// `gateClosure` is `GateMonitor.lastClosure`. The engine does not know of a closure that lay between two
+    /// runs' leases.
+    package init(
+        _ engine: EngineStatus,
+        hosts: [String],
+        isFencing: Bool,
+        gateClosure: Range<MonotonicInstant>?
+    ) {
         self.init()
         let view = engine.view
         self.hosts = hosts
@@ -52,6 +60,11 @@ extension LivesetReport {
             cutOff = CutOff(
                 sinceNanoseconds: (since - engine.timing.grace).nanoseconds,
                 untilNanoseconds: nil
+            )
+        } else if let gateClosure, gateClosure.lowerBound > engine.returnedAt {
+            cutOff = CutOff(
+                sinceNanoseconds: gateClosure.lowerBound.nanoseconds,
+                untilNanoseconds: gateClosure.upperBound.nanoseconds
             )
         } else if engine.cutOffAt != .distantPast {
             cutOff = CutOff(

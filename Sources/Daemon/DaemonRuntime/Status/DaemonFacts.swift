@@ -64,6 +64,7 @@ struct DaemonFacts: Sendable {
     var networks: [NetworkFacts] = []
     var watchdog = DaemonWatchdogState()
     var gateObstacle: GateObstacle?
+    var gateClosure: Range<MonotonicInstant>?
     /// Whether guests may be running here.
     var hasGuests = false
     /// What weakens protection.

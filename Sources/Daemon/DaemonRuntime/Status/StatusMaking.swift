@@ -188,7 +188,7 @@ extension LivesetReport {
                 of: HostSet(first: facts.hosts.count)
             )
         else { return nil }
-        self.init(engine, hosts: facts.hosts, isFencing: isFencing)
+        self.init(engine, hosts: facts.hosts, isFencing: isFencing, gateClosure: facts.gateClosure)
         statefilePath = facts.settings.statefile.path
         generation = facts.generation
         if facts.restartObstacle != nil { isPortalDown = true }

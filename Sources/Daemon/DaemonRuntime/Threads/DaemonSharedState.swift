@@ -71,8 +71,7 @@ final class DaemonSharedState: Sendable {
         /// What the gate's monitor said last, and what the engine was told.
         var gateHolds: Bool?
         var shownGate: Bool?
-        var gateObstacle: GateObstacle?
-        var gateFlaw: GateFlaw?
+        var gateMonitor = GateMonitor()
 
         var allWarnings: [Condition] { warnings + PassingWarnings.allCases.flatMap { passing[$0] ?? [] } }
     }
@@ -200,11 +199,9 @@ final class DaemonSharedState: Sendable {
     var guests: GuestTracker { state.withLock { $0.guests } }
 
     func set(gateHolds: Bool?) { state.withLock { $0.gateHolds = gateHolds } }
-    func set(_ monitor: GateMonitor) {
-        state.withLock { ($0.gateObstacle, $0.gateFlaw) = (monitor.obstacle, monitor.flaw) }
-    }
+    func set(_ monitor: GateMonitor) { state.withLock { $0.gateMonitor = monitor } }
 
-    var gateFlaw: GateFlaw? { state.withLock { $0.gateFlaw } }
+    var gateFlaw: GateFlaw? { state.withLock { $0.gateMonitor.flaw } }
 
     /// Tells the engine what is known of guests and their gate, unless it knows; false if its inbox is full.
     ///
@@ -241,7 +238,8 @@ final class DaemonSharedState: Sendable {
         facts.statefileError = copy.statefileError
         facts.workingHosts = copy.workingHosts
         facts.awaitedStatefile = copy.awaitedStatefile
-        facts.gateObstacle = copy.settings.xapi == nil ? copy.gateObstacle : GateObstacle(.xapi)
+        facts.gateObstacle = copy.settings.xapi == nil ? copy.gateMonitor.obstacle : GateObstacle(.xapi)
+        facts.gateClosure = copy.gateMonitor.lastClosure
         facts.hasGuests = copy.guests.mayRun
         facts.warnings = copy.allWarnings
         facts.networks = copy.settings.heartbeat.networks.indices.map { index in

@@ -34,7 +34,12 @@ final class SimulatedDaemonSocket: DaemonPort {
         let run = try answeringRun()
         let status = run.engineLoop.status()
         host.changes?.sync(status)
-        var report = LivesetReport(status, hosts: world.hostNames(on: host), isFencing: run.isFencing)
+        var report = LivesetReport(
+            status,
+            hosts: world.hostNames(on: host),
+            isFencing: run.isFencing,
+            gateClosure: run.gateMonitor.lastClosure
+        )
         report.fill(run.round.statistics.beats)
         report.losses = LossReport.all(
             run.engineLoop.currentStatistics().figures,
