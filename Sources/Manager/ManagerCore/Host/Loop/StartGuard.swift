@@ -167,12 +167,7 @@ final class StartGuard: LoopPart {
         claim(&start, uuid, isPoolVM: vm != nil, followed, shared)
         let isRecorded = core.map { start.pending?.isRecorded($0) == true } ?? false
         if let refusal = ownersVerdict(on: start, followed, shared, isRecorded: isRecorded) { return refusal }
-        if !start.attempt.isAllowed, let other = core?.hostWithCopy(newerThan: followed.record.version) {
-            return .wait(
-                "\(name(other)) has a newer pool record than this host, and the new statefile does not"
-                    + " have it yet; try again when high availability is on"
-            )
-        }
+        if !start.attempt.isAllowed, let wait = recoveryVerdict(followed) { return wait }
         // A forced start passes without a recorded claim, but only after `decisionLimit`.
         if start.attempt.isAllowed, !isRecorded, host.now() - start.request.askedAt <= StartHook.decisionLimit
         {
@@ -183,6 +178,15 @@ final class StartGuard: LoopPart {
         guard storage == nil, let vm else { return storage ?? .admit }
         return (isJudged ? hostsVerdict(on: start, vm, followed) : nil)
             ?? mirrorsVerdict(on: start, vm, followed)
+    }
+
+    private func recoveryVerdict(_ followed: FollowedRecord) -> Verdict? {
+        guard let other = core?.hostWithCopy(newerThan: followed.record.version) else { return nil }
+        return .wait(
+            "\(name(other)) has a newer pool record than this host, and the new statefile does not have it"
+                + " yet; try again when high availability is on. For an emergency, see"
+                + " 'holdfast vm allow-start --help'"
+        )
     }
 
     private func mirrorsVerdict(on start: HandStart, _ vm: VMEntry, _ followed: FollowedRecord) -> Verdict {
