@@ -182,6 +182,7 @@ def test_modular_daemons(new_site, steps):
     wait_until_whole(site)
     for host in second, third:
         host.run("systemctl", "restart", "virtstoraged", "virtnetworkd", "virtsecretd", "virtnodedevd", "virtnwfilterd")
+    time.sleep(15)  # The managers use their broken connections meanwhile, which must do no harm.
     first.power_off()
     within(120, "db restarts", lambda: place_of(site, "db"))
     expect_writes([second, third], 3)

@@ -406,12 +406,13 @@ class Lab:
         expect(found, f"{program} runs on {host}")
         return found[0]
 
-    def restart_manager(self, host):
-        """Kills the manager, and waits until its successor answers."""
-        former = self.pid(host, "holdfast-manager")
-        self.fault("kill-manager", host)
-        within(60, f"{host} has a new manager",
-               lambda: self.pid(host, "holdfast-manager") != former and self.ask_socket(host, "manager", "host-list"))
+    def restart_manager(self, *hosts):
+        """Kills the managers, and waits until their successors answer."""
+        former = {host: self.pid(host, "holdfast-manager") for host in hosts}
+        for host in hosts:
+            self.fault("kill-manager", host)
+        within(60, f"new managers answer on {hosts}", lambda: all(
+            self.pid(host, "holdfast-manager") != former[host] and self.ask_socket(host, "manager", "host-list") for host in hosts))
 
     def processes(self, pattern):
         """The id and the words of each process whose command line matches."""

@@ -54,8 +54,7 @@ class FencingPool(Pool):
             self.wait_until_whole()
 
     def restart_managers(self):
-        self.fault("kill-manager", "all")
-        time.sleep(1)
+        self.restart_manager(*(host for host in self.hosts if host not in self.away))
         self.wait_until_whole()
 
     @contextmanager
