@@ -70,7 +70,7 @@ mutants: deps  ## Break the protocol on purpose, and see that the proof notices
 fuzz: deps  ## Fuzz each decoder of outside bytes for ten minutes
 	@scripts/fuzz.sh
 
-lint:  ## Check the Swift, the Python and the shell scripts
+lint:  ## Check the Swift, the Python, the shell scripts and the page
 	@scripts/install-deps.sh --lint
 	@scripts/lint.sh
 

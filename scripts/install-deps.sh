@@ -70,7 +70,7 @@ elif [ "${1:-}" = --docs ]; then
     packages+=(python3-venv)
     shift
 elif [ "${1:-}" = --lint ]; then
-    packages+=(python3-venv shellcheck)
+    packages+=(python3-venv shellcheck node-typescript)
     shift
 elif [ "${1:-}" = --ceph ]; then
     packages+=(ceph-mon ceph-mgr ceph-osd ceph-mds ceph-common python3-rados python3-rbd)

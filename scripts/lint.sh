@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks the Swift with swift-format, the Python with ruff, and the shell scripts with shellcheck.
+# Checks the Swift with swift-format, the Python with ruff, the shell scripts with shellcheck, and the page's names with tsc.
 #
 # usage: scripts/lint.sh      (make lint)
 # Exit status: 0 nothing was found; 1 something was.
@@ -18,4 +18,7 @@ status=0
 swift format lint --strict --parallel --recursive Sources Tests || status=1
 files '[.]py$' python3 | xargs "$tools/bin/ruff" check --no-cache || status=1
 files '[.](ba)?sh$' '(ba)?sh' | xargs shellcheck --severity=warning --external-sources || status=1
+# The page has no types, so only undefined names, exports and modules count. Cockpit defines one global.
+page=$(tsc --noEmit --allowJs --checkJs --target esnext --moduleResolution node integrations/cockpit/holdfast/*.js) || [ -n "$page" ] || status=1
+grep -E 'TS(1[0-9]{3}|230[457]|2552|2724|18004):' <<<"$page" | grep -v "name 'cockpit'" && status=1
 exit "$status"

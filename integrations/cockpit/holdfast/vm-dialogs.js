@@ -35,7 +35,7 @@ export function explainVM(name) {
         h("p", null, h("strong", null, message(messages[0]))),
         h("ul", null, messages.slice(1).map(text => h("li", null, message(sentence(text))))),
         standbys.length > 0 && table("Standby checks", ["Host", ...CHECKS, "Reason"], standbys.map(standbyRow)),
-        ledger.length > 0 && [h("h3", null, "The last steps"), eventList(ledger.slice(-10).reverse().map(entry => ({
+        history.length > 0 && [h("h3", null, "The last steps"), eventList(history.slice(-10).reverse().map(entry => ({
             wallMilliseconds: entry.wallSeconds * 1000, level: "notice", message: entry.text,
         })))],
     ]);
