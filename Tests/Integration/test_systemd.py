@@ -229,7 +229,7 @@ def test_a_reboot_moves_the_vm_and_a_nowayout_watchdog_is_fed(site, lab1, lab2):
     lab2.run("systemctl", "--no-block", "reboot")
     within(60, "lab2 goes down", lambda: not lab2.is_on())
     expect(lab2.container.returncode == 133 and not lab2.was_reset(), "lab2 ends by its reboot, not by its watchdog")
-    assert re.search(r"lab2, membership \d+ \(left", lab1.journal("holdfastd", "-o", "cat"))
+    assert re.search(r"lab2, incarnation \d+ \(left", lab1.journal("holdfastd", "-o", "cat"))
     wait_for_vm(lab1, 2)
     lab2.boot()
     site.wait_until_whole(90)
