@@ -9,9 +9,6 @@ extension LivesetReport {
     }
 
     /// What the manager needs to know of the engine's status.
-    ///
-    /// `gateClosure` is `GateMonitor.lastClosure`. The engine does not know of a closure that lay between two
-    /// runs' leases.
     package init(
         _ engine: EngineStatus,
         hosts: [String],
@@ -56,22 +53,7 @@ extension LivesetReport {
         }
         if !outside.isEmpty { heardOutside = outside }
         isVouched = engine.leaseGround == .vouched && engine.isolatedSince == nil
-        if let since = engine.isolatedSince {
-            cutOff = CutOff(
-                sinceNanoseconds: (since - engine.timing.grace).nanoseconds,
-                untilNanoseconds: nil
-            )
-        } else if let gateClosure, gateClosure.lowerBound > engine.returnedAt {
-            cutOff = CutOff(
-                sinceNanoseconds: gateClosure.lowerBound.nanoseconds,
-                untilNanoseconds: gateClosure.upperBound.nanoseconds
-            )
-        } else if engine.cutOffAt != .distantPast {
-            cutOff = CutOff(
-                sinceNanoseconds: engine.cutOffAt.nanoseconds,
-                untilNanoseconds: engine.returnedAt.nanoseconds
-            )
-        }
+        cutOff = CutOff(engine, gateClosure: gateClosure)
         guard liveset.count > members.count else { return }
         failed = IncarnationsReport(engine, hosts: hosts).hosts.filter { $0.hasFailed && !$0.isCertified }.map
         {
@@ -82,6 +64,26 @@ extension LivesetReport {
                 isPartitioned: $0.reason == .partitioned
             )
         }
+    }
+}
+
+extension CutOff {
+    /// The present or the last cut-off; nil if this run knows of none.
+    ///
+    /// `gateClosure` is `GateMonitor.lastClosure`. The engine does not know of a closure that lay between two
+    /// runs' leases.
+    fileprivate init?(_ engine: EngineStatus, gateClosure: Range<MonotonicInstant>?) {
+        let (since, until): (MonotonicInstant, MonotonicInstant?)
+        if let leaseEnd = engine.isolatedSince {
+            (since, until) = (leaseEnd - engine.timing.grace, nil)
+        } else if let gateClosure, gateClosure.lowerBound > engine.returnedAt {
+            (since, until) = (gateClosure.lowerBound, gateClosure.upperBound)
+        } else if engine.cutOffAt != .distantPast {
+            (since, until) = (engine.cutOffAt, engine.returnedAt)
+        } else {
+            return nil
+        }
+        self.init(sinceNanoseconds: since.nanoseconds, untilNanoseconds: until?.nanoseconds)
     }
 }
 
@@ -100,7 +102,9 @@ extension LossReport {
             report.removedIn = loss.removedIn.rawValue
             // Use the run's start as the last sign of a host that this run never heard.
             report.lastSignAtNanoseconds = max(loss.lastSignAt, start).nanoseconds
-            report.lastHeardAtNanoseconds = max(loss.lastHeardAt, start).nanoseconds
+            if loss.lastHeardAt != .distantPast {
+                report.lastHeardAtNanoseconds = loss.lastHeardAt.nanoseconds
+            }
             report.noticedAtNanoseconds = loss.noticedAt.nanoseconds
             report.removedAtNanoseconds = loss.removedAt.nanoseconds
             report.certifiedAtNanoseconds = loss.certifiedAt.nanoseconds

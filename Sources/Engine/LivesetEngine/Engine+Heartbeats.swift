@@ -38,6 +38,13 @@ extension Engine {
         conclude(now: now, into: &orders)
     }
 
+    /// Whether `heartbeat` answers one of this run's, so that its sender was alive during this run.
+    ///
+    /// A new run cannot tell any other heartbeat from an old one that the network has repeated.
+    public func isEchoed(by heartbeat: Heartbeat) -> Bool {
+        heartbeat.echoes[own].kind != .none && heartbeat.echoes[own].nonce == incarnation.nonce
+    }
+
     private mutating func applyState(of heartbeat: Heartbeat, now: MonotonicInstant) {
         let row = heartbeat.sender.row
         // Keep the earlier start of the peer's isolation only if the peer was heard all the time.

@@ -9,7 +9,7 @@ public struct HostLoss: BitwiseCopyable, Sendable {
     public var removedIn = Epoch.zero
     /// The host's last sign of life on the channel that failed.
     public var lastSignAt = MonotonicInstant.distantPast
-    /// The last heartbeat of the lost incarnation.
+    /// The last heartbeat of the lost incarnation that echoed this run; `distantPast` without one.
     public var lastHeardAt = MonotonicInstant.distantPast
     /// When this host noticed the silence.
     public var noticedAt = MonotonicInstant.distantPast
@@ -71,7 +71,7 @@ struct EngineWatch {
         var stale: Silence?
         /// The peer's number in the adopted view; `none` unless it is a member.
         var memberNumber = IncarnationNumber.none
-        /// The last heartbeat of an incarnation while it was a member.
+        /// The last heartbeat that echoed this run, of an incarnation while it was a member.
         var memberHeardAt = MonotonicInstant.distantPast
         /// The peer's newest incarnation that another one has followed in the same boot.
         var outlived = IncarnationNumber.none
@@ -95,9 +95,6 @@ struct EngineWatch {
     /// The pause between two runs of a daemon is not a delay.
     mutating func heard(_ host: HostIndex, as incarnation: Incarnation, now: MonotonicInstant) {
         let former = peers[host].heardAs
-        if incarnation.number != .none, incarnation.number == peers[host].memberNumber {
-            peers[host].memberHeardAt = now
-        }
         guard former != incarnation else { return }
         if former.boot == incarnation.boot, former.number != .none, former.number != incarnation.number {
             peers[host].outlived = former.number
@@ -105,6 +102,11 @@ struct EngineWatch {
         }
         (peers[host].heardAs, peers[host].heardSince) = (incarnation, now)
         peers[host].arrivals = InlineArray(repeating: (0, 0))
+    }
+
+    /// Notes a heartbeat that echoes this run.
+    mutating func answered(by host: HostIndex, as number: IncarnationNumber, now: MonotonicInstant) {
+        if number != .none, number == peers[host].memberNumber { peers[host].memberHeardAt = now }
     }
 
     mutating func heard(_ host: HostIndex, fencing reason: SelfFenceReason, now: MonotonicInstant) {

@@ -67,7 +67,9 @@ package struct LossReport: Codable, Hashable, Sendable {
     package var removedIn: UInt64 = 0
     /// The host's last sign of life on the channel that failed.
     package var lastSignAtNanoseconds: Int64 = 0
-    /// The last heartbeat of the lost incarnation; unlike a write, it cannot be seen much later.
+    /// The lost incarnation's last heartbeat that answered this run of the daemon; nil if none did.
+    ///
+    /// Unlike a write, it cannot be seen much later.
     package var lastHeardAtNanoseconds: Int64?
     /// When this host noticed the silence.
     package var noticedAtNanoseconds: Int64 = 0

@@ -35,6 +35,7 @@ struct AccountTests {
         (loss.number, loss.removedIn, loss.lastSignAtNanoseconds) = (
             1, pool.liveset.epoch, Int64(pool.seconds * 1e9)
         )
+        loss.lastHeardAtNanoseconds = loss.lastSignAtNanoseconds
         pool.seconds += 15
         (loss.noticedAtNanoseconds, loss.certifiedAtNanoseconds) = (
             Int64(pool.seconds * 1e9), Int64(pool.seconds * 1e9)

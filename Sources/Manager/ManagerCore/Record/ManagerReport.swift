@@ -192,4 +192,6 @@ package struct GuestStall: Codable, Hashable, Sendable {
     var ended: TimeRange?
     /// Set if the guest has crashed, and no master has released its order in time.
     var isAfterEnd: Bool?
+    /// Set if the order is of an earlier incarnation of the host, and the guest was started by hand since.
+    var isAfterHostFailure: Bool?
 }

@@ -78,10 +78,11 @@ final class StallMonitor: LoopPart {
         let (vm, order) = own
         func lasts(_ cause: VMOutage.Cause, _ earliest: Int64, _ latest: Int64) {
             let began = TimeRange(max(earliest, order.wallSeconds), max(latest, order.wallSeconds))
-            stalls.lasts(
-                GuestStall(uuid: vm.uuid, orderID: order.orderID, cause: cause, began: began),
-                now: now
-            )
+            var stall = GuestStall(uuid: vm.uuid, orderID: order.orderID, cause: cause, began: began)
+            if guest.orderID == nil, order.number < view.liveset?.ownNumber ?? 0 {
+                stall.isAfterHostFailure = true
+            }
+            stalls.lasts(stall, now: now)
         }
         let (lastSeen, hasBegun) = (
             watchedAt ?? core?.formerBeatWallSeconds ?? order.wallSeconds,

@@ -31,14 +31,15 @@ extension RecordTransaction {
         guard input.liveset.hasHost(row),
             known != nil || all.last(where: { $0.host == host })?.incarnation ?? 0 < incarnation
         else { return nil }
+        let start = record.history.outagesSince ?? input.wallSeconds
         var failure =
             known
             ?? HostFailure(
                 host: host,
                 incarnation: incarnation,
                 cause: .silent,
-                began: end(of: row, incarnation: incarnation)
-                    ?? TimeRange(record.history.outagesSince ?? input.wallSeconds, input.wallSeconds)
+                began: end(of: row, incarnation: incarnation, since: start)
+                    ?? TimeRange(start, input.wallSeconds)
             )
         if known == nil { failure.number = (all.last?.number ?? 0) + 1 }
         if [.silent, .crashed, .fenced].contains(failure.cause), HostFailure.Cause(seen) != .silent {
@@ -66,7 +67,9 @@ extension RecordTransaction {
     }
 
     /// When an incarnation stopped serving its VMs, as far as its silence shows; nil if nothing does.
-    func end(of host: Int, incarnation: UInt32) -> TimeRange? {
+    ///
+    /// The range begins at `start` if nothing proves that the incarnation was alive later.
+    func end(of host: Int, incarnation: UInt32, since start: Int64) -> TimeRange? {
         let (beat, seen) = (
             lastBeat(of: host, incarnation: incarnation), loss(of: host, incarnation: incarnation)
         )
@@ -75,7 +78,7 @@ extension RecordTransaction {
             seen.map { wall(min($0.certifiedAtNanoseconds, $0.fencedAtNanoseconds ?? .max)) + 1 } ?? .max
         )
         // A slot's change is dated when it is read, which can be long after the write or the host's death.
-        let knownAlive = seen?.lastHeardAtNanoseconds.map { max(wall($0), beat ?? .min) } ?? .max
+        let knownAlive = [seen?.lastHeardAtNanoseconds.map(wall), beat].compactMap { $0 }.max() ?? start
         if let lost = seen?.storageLostAtNanoseconds.map(wall) {
             // The host resets a fixed time after it loses a guest's disk. If the times fit, it lost that disk
             // together with the statefile.

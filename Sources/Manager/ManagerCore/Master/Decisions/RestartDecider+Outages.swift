@@ -69,6 +69,7 @@ extension RecordTransaction {
         // While the host still reports the crash, the release of its order begins the outage.
         let isReported = evidence.report(of: host)?.result(of: stall.orderID) != nil
         if stall.isAfterEnd == true, stall.ended == nil, isReported { return }
+        recordHostFailure(before: stall, of: former)
         var outage = newOutage(of: vm, stall.cause, on: host, stall.began)
         outage.hasStopped = false
         let known = record.history.outages.filter { $0.vm == vm.name }
@@ -91,6 +92,20 @@ extension RecordTransaction {
         }
         outage.ended = stall.ended
         outage.nextHost = stall.ended.map { _ in name(host) }
+        add(.outage(outage, limit: input.budget.outageLimit))
+    }
+
+    /// Records the outage that a start by hand has ended before any master acted, or `stall` would hide it.
+    private mutating func recordHostFailure(before stall: GuestStall, of vm: VMEntry) {
+        guard stall.isAfterHostFailure == true, stall.ended == nil,
+            !record.history.outages.contains(where: { $0.vm == vm.name && $0.ended == nil }),
+            let order = vm.startOrders.first(where: { $0.orderID == stall.orderID && $0.isRunning })
+        else { return }
+        var outage = outage(of: vm, lost: order)
+        let end = max(outage.began.earliest, stall.began.latest)
+        outage.began.latest = min(outage.began.latest, end)
+        (outage.ended, outage.nextHost) = (TimeRange(outage.began.earliest, end), name(order.host))
+        outage.failure = recordFailure(of: order.host, incarnation: order.number)
         add(.outage(outage, limit: input.budget.outageLimit))
     }
 
@@ -146,7 +161,8 @@ extension RecordTransaction {
 
     private func outage(of vm: VMEntry, lost order: StartOrder) -> VMOutage {
         var began =
-            end(of: order.host, incarnation: order.number) ?? TimeRange(order.wallSeconds, input.wallSeconds)
+            end(of: order.host, incarnation: order.number, since: order.wallSeconds)
+            ?? TimeRange(order.wallSeconds, input.wallSeconds)
         // Prefer the end that the host has reported: the manager of a withdrawn host keeps running.
         if let result = input.reports[order.host]?.result(of: order.orderID), let end = result.wallSeconds,
             end < began.earliest, input.reports[order.host]?.guest(of: vm) == nil

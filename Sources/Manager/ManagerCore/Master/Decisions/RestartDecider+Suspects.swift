@@ -71,7 +71,9 @@ extension RecordTransaction {
         guard !input.isForecast else {
             return input.suspectsVMs ? max(input.wallSeconds, order.wallSeconds) : nil
         }
-        let diedAt = end(of: order.host, incarnation: order.number)?.latest ?? input.wallSeconds
+        let diedAt =
+            end(of: order.host, incarnation: order.number, since: order.wallSeconds)?.latest
+            ?? input.wallSeconds
         guard let seen = loss(of: order.host, incarnation: order.number) else {
             // A quick reboot proves a member's death before any view records the loss.
             let dead = input.liveset.members.filter { input.liveset.certificate(for: $0, number: $1) != nil }
