@@ -33,6 +33,8 @@ struct HomeDecider {
         /// The other hosts that have not reported their domains since that instant.
         var unlistedHosts: (MonotonicInstant) -> [Int]
         var liveset: Set<Int> = []
+        /// The number of this host's incarnation; nil while the daemon does not answer.
+        var ownNumber: UInt32?
 
         /// Whether another host is the VM's home, and reports that its definition is gone.
         func homeLacksDefinition(of uuid: String) -> Bool {
@@ -119,7 +121,10 @@ struct HomeDecider {
 
     private mutating func tend(_ vm: VMEntry, _ guest: RunningGuest?, _ seen: Scene) -> [Chore] {
         let (uuid, domain) = (vm.uuid, seen.domains[vm.uuid])
-        let isStarting = vm.startOrders.contains { $0.host == seen.own && !$0.isRunning } && !seen.isOff
+        // An earlier incarnation's order starts nothing more. It may have done so, and an edit may have followed.
+        let isStarting =
+            !seen.isOff
+            && vm.startOrders.contains { $0.host == seen.own && !$0.isRunning && $0.number == seen.ownNumber }
         let isElsewhere = vm.startOrders.contains { $0.host != seen.own } && !seen.isOff
         guard let token = HomeDecider.token(of: vm, on: seen.own, guest: guest) else {
             return stray(vm, seen, isStarting: isStarting && !vm.hasMovedOn(from: seen.own))

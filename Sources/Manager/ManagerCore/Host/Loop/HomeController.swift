@@ -189,7 +189,8 @@ final class HomeController: LoopPart {
             ownership: { self.ownership(of: $0) },
             comparison: { self.comparison(of: $0, followed) },
             unlistedHosts: unlistedHosts,
-            liveset: view.liveset?.liveset ?? []
+            liveset: view.liveset?.liveset ?? [],
+            ownNumber: view.liveset?.ownNumber
         )
         var decider = self.decider
         let chores = decider.step(scene, isRecorded: isRecorded)
