@@ -97,6 +97,24 @@ struct AccountTests {
         #expect(codes.isEmpty)
     }
 
+    @Test(
+        "a stop before the host's certificate ends the outage, unless it is taken back",
+        arguments: [false, true]
+    )
+    mutating func stopDuringFailover(isTakenBack: Bool) throws {
+        let host = try #require(pool.place("db"))
+        pool.remove(host)
+        pool.seconds += 20
+        pool.ask(StopRequest(name: "db", isForced: false), with: &decider)
+        if isTakenBack { pool.ask(StartRequest(name: "db"), with: &decider) }
+        pool.certify(host)
+        for _ in 0..<2 { settle(seconds: 5) }
+        let outages = pool.record.history.outages
+        #expect(outages.map(\.cause) == [.hostFailed] && outages.first?.ended != nil)
+        #expect(outages.first?.nextHost == pool.place("db").map { "lab\($0 + 1)" })
+        #expect((pool.place("db") != nil) == isTakenBack)
+    }
+
     @Test("a stall that a new manager reports again is listed once")
     mutating func repeatedStall() throws {
         let (uuid, order) = (try #require(pool.record.vm("db")).uuid, try #require(pool.startOrder("db")))

@@ -121,7 +121,7 @@ struct HomeDecider {
 
     private mutating func tend(_ vm: VMEntry, _ guest: RunningGuest?, _ seen: Scene) -> [Chore] {
         let (uuid, domain) = (vm.uuid, seen.domains[vm.uuid])
-        // An earlier incarnation's order starts nothing more. It may have done so, and an edit may have followed.
+        // An earlier incarnation's order starts nothing more; an edit may have followed its start.
         let isStarting =
             !seen.isOff
             && vm.startOrders.contains { $0.host == seen.own && !$0.isRunning && $0.number == seen.ownNumber }

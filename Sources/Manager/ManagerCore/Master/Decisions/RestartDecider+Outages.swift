@@ -28,6 +28,7 @@ extension RestartDecider {
             else { continue }
             transaction.beginOutage(of: vm, after: order, release, kind)
         }
+        for name in stopped.sorted() { transaction.recordOutage(endedByStopOf: name) }
         for var outage in transaction.record.history.outages where outage.ended == nil {
             let vm = transaction.record.vm(outage.vm)
             if let vm, let order = vm.startOrders.first(where: \.isRunning) {
@@ -109,6 +110,20 @@ extension RecordTransaction {
         add(.outage(outage, limit: input.budget.outageLimit))
     }
 
+    /// Records the outage of a VM that is stopped after its host has left the view, but before its release.
+    fileprivate mutating func recordOutage(endedByStopOf name: String) {
+        guard isActive, let vm = record.vm(name), input.record.vm(name)?.desired.isOn == true,
+            vm.startOrders.count == 1, let order = vm.startOrders.first, order.isRunning,
+            input.liveset.members[order.host] != order.number
+        else { return }
+        beginOutage(of: vm, outage(of: vm, lost: order), lost: order)
+        guard var outage = record.history.outages.last(where: { $0.vm == name && $0.ended == nil }) else {
+            return
+        }
+        outage.ended = TimeRange(input.wallSeconds, input.wallSeconds)
+        add(.outage(outage, limit: input.budget.outageLimit))
+    }
+
     /// Begins the outages of the VMs that another host has taken from a dead one before any master acted.
     ///
     /// Their orders are released as if they had migrated, which is no outage.
@@ -152,6 +167,14 @@ extension RecordTransaction {
         outage.hasStopped = true
         if let order, outage.failure == nil {
             outage.failure = recordFailure(of: order.host, incarnation: order.number)
+            // A stop that was taken back has not ended the outage.
+            if let last = record.history.outages.last(where: { $0.vm == vm.name }), last.ended != nil,
+                last.nextHost == nil,
+                last.failure != nil, last.failure == outage.failure
+            {
+                outage = last
+                outage.ended = nil
+            }
             outage.hostOffAt = loss(of: order.host, incarnation: order.number).map {
                 wall($0.certifiedAtNanoseconds)
             }
