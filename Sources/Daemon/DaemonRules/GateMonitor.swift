@@ -22,6 +22,13 @@ package protocol GateBarriers: GatePort {
     func arePortsDrained() -> Bool
 }
 
+extension GateBarriers {
+    /// Whether a disarm has opened the gate for ever, and the monitor has yet to remove its barriers.
+    ///
+    /// The daemon must not exit meanwhile. Its next run may wait for a statefile that the seal cuts off.
+    package var awaitsRemoval: Bool { isInPlace && deadline == .distantFuture }
+}
+
 /// Why a host may not wait behind its closed gate.
 package enum GateFlaw: Sendable {
     case sealRemoved, filterRemoved
@@ -83,7 +90,7 @@ package struct GateMonitor: Sendable {
             (failure, flaw, barriers.sealedAt) = ((error, now), breach, .distantPast)
         }
         // Remove the filter once a disarm has opened the gate for ever. The seal was removed above.
-        if barriers.isInPlace, !isClosed, barriers.deadline == .distantFuture { barriers.uncover() }
+        if !isClosed, barriers.awaitsRemoval { barriers.uncover() }
         judge(barriers, passage, passesHeartbeats: passesHeartbeats)
         publish(holds)
         let isUnwanted = obstacle != nil && obstacle?.kind != .markUnseen

@@ -119,6 +119,7 @@ struct Bridge {
             }
             reportService(status, now: now)
         }
+        if parts.gate?.awaitsRemoval == true { return .goOn }
         if mayRestartGracefully(now: now) { return .restartGracefully }
         return stop.isWanted && mayExit(status) ? .stop : .goOn
     }
@@ -359,8 +360,6 @@ struct Bridge {
     private mutating func mayExit(_ status: EngineStatus?) -> Bool {
         // An unstoppable watchdog does not block the exit, because a feeder process takes over.
         let isArmed = !parts.fence.phase.isDisarmed
-        // Do not exit yet: the gate's monitor is about to remove the gate.
-        if let gate = parts.gate, gate.isInPlace, gate.deadline == .distantFuture { return false }
         if shared.endSigns.isShuttingDown { return !isArmed }
         let step = StopRule.step(
             status: status,
