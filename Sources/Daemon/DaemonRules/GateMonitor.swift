@@ -24,9 +24,16 @@ package protocol GateBarriers: GatePort {
 
 extension GateBarriers {
     /// Whether a disarm has opened the gate for ever, and the monitor has yet to remove its barriers.
-    ///
-    /// The daemon must not exit meanwhile. Its next run may wait for a statefile that the seal cuts off.
     package var awaitsRemoval: Bool { isInPlace && deadline == .distantFuture }
+
+    /// Removes the barriers that a former run has left after a disarm.
+    ///
+    /// A run calls this before it waits for the statefile, which the seal can cut off.
+    package func finishRemoval() throws(GateObstacle) {
+        guard awaitsRemoval else { return }
+        try unseal()
+        uncover()
+    }
 }
 
 /// Why a host may not wait behind its closed gate.

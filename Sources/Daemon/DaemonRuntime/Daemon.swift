@@ -118,6 +118,7 @@ struct Daemon {
         _ runs: RunStore
     ) throws(StartFailure) -> Bool {
         let resumes = former.resumes(in: boot)
+        let gate = try takeOverGate()
         if !resumes, try !hasPorts(shared) { return false }
         notice("READY=1\nSTATUS=reading the statefile's header", nil)
         let disarmed = DisarmedWatchdog(settings: settings, log: log)
@@ -143,7 +144,7 @@ struct Daemon {
         shared.formerEnd = formerEnd?.end
         let run = runStart(boot, former, pool: found.header.generation.uuid, returns, disarmed)
         shared.use(found.statefile)
-        try Assembly(shared: shared, log: log, keys: keys, bridgeWaker: bridgeWaker).start(
+        try Assembly(shared: shared, log: log, keys: keys, bridgeWaker: bridgeWaker, gate: gate).start(
             found,
             run: run,
             recovery?.mailbox
@@ -158,6 +159,16 @@ struct Daemon {
             formerEnd
         )
         return restartsGracefully
+    }
+
+    /// Takes over the gate that a former run has left; nil below XAPI, where no gate is used.
+    private func takeOverGate() throws(StartFailure) -> HostGate? {
+        guard settings.xapi == nil else { return nil }
+        let gate = HostGate(monitor: try waker())
+        do { try gate.finishRemoval() } catch {
+            log.write(.gate, .warning, "the gate's firewall rules could not be removed: \(error)")
+        }
+        return gate
     }
 
     /// Locks the memory, and logs the start and any safety warnings.

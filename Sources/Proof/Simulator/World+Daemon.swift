@@ -1,3 +1,4 @@
+import DaemonRules
 import LivesetEngine
 import NodeRuntime
 import PoolModel
@@ -7,6 +8,7 @@ extension World {
     /// A new run of the daemon.
     func daemonStarts(_ host: SimulatedHost) {
         guard host.isUp, !host.daemonRuns, isInstalled(host) else { return }
+        try? host.gate?.finishRemoval()
         guard host.changes?.begin() != false else {
             return queue.schedule(
                 .daemonStarts,

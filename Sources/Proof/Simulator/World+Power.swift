@@ -1,4 +1,3 @@
-import DaemonRules
 import LivesetEngine
 import NodeRuntime
 import PoolModel
@@ -187,8 +186,9 @@ extension World {
         guard host.runNumber == number, let run = host.run, run.isRestartPlanned else { return }
         let isAsked = isAsked || request(.restart(true), of: host) != nil
         guard host.run === run else { return }
-        var mayExit: Bool { run.engineLoop.status().mayRestart && host.gate?.awaitsRemoval != true }
-        guard run.isFrozen(.engine, at: time) || !mayExit else { return restart(host) }
+        guard run.isFrozen(.engine, at: time) || !run.engineLoop.status().mayRestart else {
+            return restart(host)
+        }
         at(now + .milliseconds(50)) { [row = host.index.row] in
             $0.finishRestart($0.hosts[row], number, isAsked: isAsked)
         }

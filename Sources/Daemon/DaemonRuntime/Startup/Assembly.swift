@@ -36,6 +36,8 @@ struct Assembly {
     let log: DaemonLog
     let keys: LiveKeys
     let bridgeWaker: Waker
+    /// Nil below XAPI.
+    let gate: HostGate?
 
     /// Builds everything and starts the threads.
     func start(_ found: HeaderFound, run: RunStart, _ mailbox: RecoveryMailbox?) throws(StartFailure) {
@@ -131,8 +133,7 @@ struct Assembly {
             wasInherited: run.inheritedWatchdog != nil,
             try makeFlight(found.header, wakers, engineSettings.own)
         )
-        (parts.areaNews, parts.configuration) = (news, store)
-        if shared.settings.xapi == nil { parts.gate = HostGate(monitor: try Waker()) }
+        (parts.areaNews, parts.configuration, parts.gate) = (news, store, gate)
         var threads = LoopThreads()
         try threads.startFence(
             link: parts.fence,

@@ -119,7 +119,6 @@ struct Bridge {
             }
             reportService(status, now: now)
         }
-        if parts.gate?.awaitsRemoval == true { return .goOn }
         if mayRestartGracefully(now: now) { return .restartGracefully }
         return stop.isWanted && mayExit(status) ? .stop : .goOn
     }
@@ -360,6 +359,7 @@ struct Bridge {
     private mutating func mayExit(_ status: EngineStatus?) -> Bool {
         // An unstoppable watchdog does not block the exit, because a feeder process takes over.
         let isArmed = !parts.fence.phase.isDisarmed
+        if parts.gate?.awaitsRemoval == true { return false }
         if shared.endSigns.isShuttingDown { return !isArmed }
         let step = StopRule.step(
             status: status,
