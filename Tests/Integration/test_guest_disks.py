@@ -196,6 +196,8 @@ def test_managed_save(pool):
     within(30, "it is off", lambda: guest.entry["state"] == "off")
     guest.ask("start", "--no-wait")
     guest.says("has a managed save image on lab2")
+    answer = pool.virsh("lab2", "create", "/dev/stdin", input=guest.xml, check=False)
+    expect("virsh managedsave-remove" in answer, f"a boot that would leave the saved memory behind is refused: {answer}")
     pool.virsh("lab2", "start", guest.uuid)
     guest.wait_until_running()
     guest.counts_on()
