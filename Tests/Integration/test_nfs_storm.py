@@ -59,7 +59,7 @@ def test_storm(pool, pytestconfig):
         else:
             # It may come back on the same host, after that host's reboot.
             within(150, f"{guest.name} runs again",
-                   lambda: (vm := guest.entry)["orderID"] != order and vm["note"].rstrip("123") == "runs on lab")
+                   lambda: (vm := guest.entry).get("orderID") != order and vm["note"].rstrip("123") == "runs on lab")
             expect(manner == "lies" or not pool.events("fence-agent-lied", begun), "no honest board is accused")
             certified, spoke = pool.events("certified", begun), first(pool.voices(guest), host, begun)
             if certified and spoke and begun + spoke < certified[0]["wallMilliseconds"] / 1000 - 0.2:
