@@ -38,11 +38,13 @@ extension Engine {
         conclude(now: now, into: &orders)
     }
 
-    /// Whether `heartbeat` answers one of this run's, so that its sender was alive during this run.
+    /// When `heartbeat` was sent, at most one interval too late; nil if it answers none of this run.
     ///
-    /// A new run cannot tell any other heartbeat from an old one that the network has repeated.
-    public func isEchoed(by heartbeat: Heartbeat) -> Bool {
-        heartbeat.echoes[own].kind != .none && heartbeat.echoes[own].nonce == incarnation.nonce
+    /// Only its echo dates a heartbeat, because the network can delay or repeat it.
+    public func sendTime(of heartbeat: Heartbeat, now: MonotonicInstant) -> MonotonicInstant? {
+        let echo = heartbeat.echoes[own]
+        guard echo.kind != .none, echo.nonce == incarnation.nonce else { return nil }
+        return sends.issueTime(of: echo.sequence).map { min(now, $0 + timing.heartbeatInterval) }
     }
 
     private mutating func applyState(of heartbeat: Heartbeat, now: MonotonicInstant) {

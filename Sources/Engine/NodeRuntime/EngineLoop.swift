@@ -254,8 +254,8 @@ public struct EngineLoop<
         switch verdict {
         case .accepted:
             watch.heard(heartbeat.sender, as: heartbeat.incarnation, now: now)
-            if engine.isEchoed(by: heartbeat) {
-                watch.answered(by: heartbeat.sender, as: heartbeat.incarnation.number, now: now)
+            if let sentAt = engine.sendTime(of: heartbeat, now: now) {
+                watch.answered(by: heartbeat.sender, as: heartbeat.incarnation.number, at: sentAt)
             }
             if let reason = heartbeat.fence { watch.heard(heartbeat.sender, fencing: reason, now: now) }
             recordHeard(heartbeat.sender, received.network, now: now)

@@ -9,7 +9,7 @@ public struct HostLoss: BitwiseCopyable, Sendable {
     public var removedIn = Epoch.zero
     /// The host's last sign of life on the channel that failed.
     public var lastSignAt = MonotonicInstant.distantPast
-    /// The last heartbeat of the lost incarnation that echoed this run; `distantPast` without one.
+    /// When the lost incarnation last sent a heartbeat that echoed this run; `distantPast` without one.
     public var lastHeardAt = MonotonicInstant.distantPast
     /// When this host noticed the silence.
     public var noticedAt = MonotonicInstant.distantPast
@@ -105,8 +105,9 @@ struct EngineWatch {
     }
 
     /// Notes a heartbeat that echoes this run.
-    mutating func answered(by host: HostIndex, as number: IncarnationNumber, now: MonotonicInstant) {
-        if number != .none, number == peers[host].memberNumber { peers[host].memberHeardAt = now }
+    mutating func answered(by host: HostIndex, as number: IncarnationNumber, at sentAt: MonotonicInstant) {
+        guard number != .none, number == peers[host].memberNumber else { return }
+        peers[host].memberHeardAt = max(peers[host].memberHeardAt, sentAt)
     }
 
     mutating func heard(_ host: HostIndex, fencing reason: SelfFenceReason, now: MonotonicInstant) {

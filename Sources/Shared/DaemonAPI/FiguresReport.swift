@@ -67,9 +67,9 @@ package struct LossReport: Codable, Hashable, Sendable {
     package var removedIn: UInt64 = 0
     /// The host's last sign of life on the channel that failed.
     package var lastSignAtNanoseconds: Int64 = 0
-    /// The lost incarnation's last heartbeat that answered this run of the daemon; nil if none did.
+    /// When the lost incarnation last answered a heartbeat of this run of the daemon; nil if it never did.
     ///
-    /// Unlike a write, it cannot be seen much later.
+    /// Unlike the last sign of life, this time does not depend on when the answer arrived.
     package var lastHeardAtNanoseconds: Int64?
     /// When this host noticed the silence.
     package var noticedAtNanoseconds: Int64 = 0
