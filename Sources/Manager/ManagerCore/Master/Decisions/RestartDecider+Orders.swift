@@ -74,17 +74,27 @@ extension RestartDecider {
         return ordering
     }
 
-    /// Plans the starts; VMs that must run together are tried anyway if no host has passed for all of them.
+    /// Plans the starts on hosts without a failed check, as a forecast does, and then tries the other VMs.
+    ///
+    /// Such a try never takes a place of the first plan, because the status has promised those.
     private func plan(_ vms: [VMEntry], _ transaction: RecordTransaction) -> RestartPlan {
-        let plan = transaction.plan(vms.map { need(of: $0, transaction) })
-        let stuck = Set(
-            plan.unplaced.map { transaction.fitness.rules.group(of: $0.name) }.filter { $0.count > 1 }
-                .joined()
-        )
-        guard !stuck.isEmpty, !transaction.input.isForecast else { return plan }
-        return transaction.plan(
-            vms.map { need(of: $0, transaction, ignoresFailures: stuck.contains($0.name)) }
-        )
+        let strict = vms.map { need(of: $0, transaction, failedHosts: .barred) }
+        let promised = transaction.plan(strict)
+        guard !promised.unplaced.isEmpty else { return promised }
+        var needs = strict
+        for (index, vm) in vms.enumerated() where promised.placements[vm.name] == nil {
+            let isInGroup = transaction.fitness.rules.group(of: vm.name).count > 1
+            needs[index] = need(of: vm, transaction, failedHosts: isInGroup ? .rankedLast : .lastResort)
+        }
+        guard needs != strict else { return promised }
+        for index in needs.indices {
+            guard let place = promised.placements[needs[index].name] else { continue }
+            for row in transaction.input.liveset.hosts.indices where row != place.row {
+                needs[index].barred[HostIndex(row)] = .notRequested
+            }
+        }
+        let plan = transaction.plan(needs)
+        return promised.placements.keys.allSatisfy { plan.placements[$0] != nil } ? plan : promised
     }
 
     /// In a new view, the host that the operator has named may only be late with its report.
@@ -168,7 +178,11 @@ extension RestartDecider {
         pacing.ordered(startOrder.orderID, now: transaction.input.now)
     }
 
-    private func need(of vm: VMEntry, _ transaction: RecordTransaction, ignoresFailures: Bool = false)
+    private func need(
+        of vm: VMEntry,
+        _ transaction: RecordTransaction,
+        failedHosts: FailedHosts = .lastResort
+    )
         -> PlannerVM
     {
         var barred: [Int: HostObstacle] = [:]
@@ -197,10 +211,10 @@ extension RestartDecider {
                 of: vm,
                 preferred: preferred,
                 barred: barred,
-                ignoresFailures: ignoresFailures
+                failedHosts: failedHosts
             )
         }
-        var need = transaction.need(of: vm, barred: barred, ignoresFailures: ignoresFailures)
+        var need = transaction.need(of: vm, barred: barred, failedHosts: failedHosts)
         need.avoided.insert(HostIndex(last))
         return need
     }

@@ -2,6 +2,15 @@ import FailoverPlanner
 import ManagerAPI
 import PoolModel
 
+/// How a start treats the hosts that have failed a check of the network or of the start.
+enum FailedHosts {
+    case barred
+    /// They are open only if no other host can take the VM by itself.
+    case lastResort
+    /// They are open, for VMs that must run together.
+    case rankedLast
+}
+
 extension RecordTransaction {
     /// Which host takes which of the VMs that are to be started or moved, and why the others find none.
     func plan(_ needs: [PlannerVM]) -> RestartPlan {
@@ -34,7 +43,7 @@ extension RecordTransaction {
         of vm: VMEntry,
         preferred: Int? = nil,
         barred own: [Int: HostObstacle] = [:],
-        ignoresFailures: Bool = false
+        failedHosts: FailedHosts = .lastResort
     ) -> PlannerVM {
         var need = PlannerVM(
             name: vm.name,
@@ -64,7 +73,8 @@ extension RecordTransaction {
         }
         let triesAnyway =
             vm.needsStart && !input.isForecast && !input.mutation.failedCheckForbids
-            && (ignoresFailures || usable.keys.allSatisfy { failures[$0] != nil })
+            && failedHosts != .barred
+            && (failedHosts == .rankedLast || usable.keys.allSatisfy { failures[$0] != nil })
         for (host, failure) in failures where !triesAnyway { need.barred[HostIndex(host)] = failure }
         let best = usable.filter { need.barred[HostIndex($0.key)] == nil }.values.min() ?? 0
         // Hosts with worse checks come last, unless the operator has named one.
