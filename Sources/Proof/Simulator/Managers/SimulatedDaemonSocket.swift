@@ -26,9 +26,11 @@ final class SimulatedDaemonSocket: DaemonPort {
 
     func liveset() throws(DaemonFailure) -> LivesetSnapshot {
         // Like the real socket, it answers with the last published status, also while the engine hangs.
-        if let published, published.run == host.runNumber,
+        if var published, published.run == host.runNumber,
             published.at > max(host.announcedAt, world.time - 2_000_000_000) || host.isFrozen(.engine)
         {
+            // The real socket reads this flag from the fence loop's link for each answer.
+            if host.run?.isFencing == true { published.liveset.isFencing = true }
             return published.liveset
         }
         let run = try answeringRun()
