@@ -181,4 +181,16 @@ struct NewerDefinitionTests {
         live.emulatorDisks = nil
         #expect(NewDefinition(live, of: vm, recorded: "x") == nil)
     }
+
+    @Test("an ended guest's overlay is reported again if the record has taken only the edit before it")
+    mutating func snapshotAfterEdit() throws {
+        var vm = try #require(db)
+        var live = LiveDefinition(text: "edited", needs: vm.needs)
+        (live.openDisks, live.emulatorDisks) = (["/old"], ["/overlay"])
+        let former = NewDefinition(live, of: vm, recorded: "x")
+        vm.definitionHash = "of the edit"
+        (live.openDisks, live.emulatorDisks) = (nil, nil)
+        let report = NewDefinition(live, of: vm, recorded: "edited", former: former)
+        #expect(report?.diskTrail?.written == ["/overlay"])
+    }
 }

@@ -86,7 +86,8 @@ extension NewDefinition {
         // Prefer `live.needs` for the same text: another version may have named the disks differently.
         let known = vm.storage.trail ?? DiskTrail(live.text == recorded ? live.needs : vm.needs)
         // The last report is out of date if the record has another definition, and no trail.
-        let isPending = former?.basedOn == vm.definitionHash || vm.storage.trail != nil
+        let isPending =
+            former?.basedOn == vm.definitionHash || former?.text == recorded || vm.storage.trail != nil
         var trail = known.newest(isPending ? former?.diskTrail : nil)
         // Ignore the hypervisor's list of open disks if the emulator's files have already proved it wrong.
         let last = former?.basedOn == vm.definitionHash ? former?.needs : vm.needs

@@ -63,8 +63,14 @@ extension RecordTransaction {
         }
         // Skip a change to an older definition; the host reports again once it has read the newer one.
         guard live.basedOn == vm.definitionHash else {
-            return live.needs?.storages == vm.needs?.storages
-                ? nil : .definitionUnknown(cause: .concurrentChange)
+            guard live.needs?.storages == vm.needs?.storages else {
+                return .definitionUnknown(cause: .concurrentChange)
+            }
+            // Take the disks that the guest has written, because no later report shows them if it has ended.
+            guard let text = record.definitions[vm.definitionHash] else { return nil }
+            var recorded = NewDefinition(text: text, basedOn: vm.definitionHash, needs: vm.needs)
+            recorded.diskTrail = live.diskTrail
+            return adopt(recorded, for: vm)
         }
         if let reason = DefinitionRules.sizeRefusal(live.text, replacing: vm, self) {
             return .definitionTooLarge(detail: reason)
