@@ -152,6 +152,7 @@ def test_two_recoveries_without_each_other_leave_one_pool(pool):
     pool.hosts = ["lab2"]
     pool.power_on("lab2")
     within(90, "lab2 is recovered", lambda: pool.recover("--off", "lab1", "--wipe", place=pool.first, on="lab2"))
+    guest.says("recovered without a host that may have run it since")
     within(60, "the operator starts the VM", lambda: guest.ask("start", "--force"))
     guest.counts_on()
     pool.power_on("lab1")

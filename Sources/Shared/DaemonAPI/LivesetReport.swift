@@ -45,6 +45,8 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     package var generation = ""
     /// How often `pool recover` has given the pool a new statefile; nil for never.
     package var recoveries: Int?
+    /// The last recovery was made without any host that was still in the pool; nil otherwise.
+    package var recoveryMayLackChanges: Bool?
     /// A self-fence or the watchdog has ended this host's former boot.
     package var wasFenced = false
     /// The incarnation that failed in this host's former boot; nil after a clean end.

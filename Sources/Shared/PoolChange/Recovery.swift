@@ -15,6 +15,8 @@ package struct PoolRecovery: Codable, Hashable, Sendable {
     package var firstEpoch: UInt64 = 0
     /// The rows of the hosts that the operator confirmed off.
     package var off: [Int]
+    /// No other host was still in the pool, so the hosts of `off` may have gone on alone ([REC-2]).
+    package var mayLackChanges: Bool?
     /// The pool has not been active since.
     ///
     /// Until then every daemon asks to enable it, and `off` is vacant.

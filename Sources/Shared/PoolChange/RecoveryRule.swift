@@ -160,6 +160,11 @@ package enum RecoveryRule {
         (next.id, next.parent, next.epoch) = (order.attempt, pool.id, pool.epoch + configurationLeap)
         let at = max(entry.at, (pool.recovery?.at ?? 0) &+ 1)
         next.recovery = PoolRecovery(count: order.count, attempt: order.attempt, at: at, off: off)
+        // A host can have got its number after an unfinished recovery, which proves nothing.
+        let lackedChanges = pool.recovery.map { $0.isOpen && $0.mayLackChanges == true } == true
+        if !off.isEmpty, lackedChanges || answers.values.allSatisfy({ $0.heldNumber == 0 }) {
+            next.recovery?.mayLackChanges = true
+        }
         next.history = (pool.history + [entry]).suffix(ChangeRule.historyLimit)
         next.history[next.history.count - 1].epoch = next.epoch
         var view = View.first(configuration: next.id, vacant: next.vacant)

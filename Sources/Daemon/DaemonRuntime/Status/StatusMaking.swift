@@ -194,5 +194,6 @@ extension LivesetReport {
         if facts.restartObstacle != nil { isPortalDown = true }
         losses = facts.loop.flatMap { LossReport.all($0.figures, engine, since: facts.startedAt) }
         recoveries = facts.settings.pool?.recovery?.count
+        recoveryMayLackChanges = facts.settings.pool?.recovery?.mayLackChanges
     }
 }

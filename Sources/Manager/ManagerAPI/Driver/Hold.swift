@@ -32,6 +32,8 @@ package enum Hold: Codable, Hashable, Sendable {
         case notReported
         case otherVM
         case concurrentChange
+        /// `pool recover` had only the copies of hosts that had left the pool or rebooted.
+        case olderRecord
     }
 
     /// What can end a hold.
@@ -68,6 +70,7 @@ package enum Hold: Codable, Hashable, Sendable {
         case .mayRunAnywhere: [.confirmed, .found].contains(event)
         case .definitionUnknown(.reportLost), .definitionUnknown(.downWhileOff):
             [.confirmed, .runReported, .hostReturned, .storedDefinitionRead].contains(event)
+        case .definitionUnknown(.olderRecord): event == .confirmed
         case .definitionUnknown(.managerStopped):
             [.confirmed, .runReported, .storedDefinitionRead].contains(event)
         case .definitionUnknown, .boundHostRemoved: [.confirmed, .runReported].contains(event)
@@ -163,6 +166,7 @@ extension Hold.Cause {
         case .stateLost: "its host has lost its state directory"
         case .notReported: "its definition has changed, and the pool record does not have the new one"
         case .otherVM: "its host reports another VM's definition"
+        case .olderRecord: "the pool was recovered without a host that may have run it since"
         case .concurrentChange: "they changed while its definition was being replaced"
         }
     }

@@ -45,6 +45,8 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var statefile = ""
     /// How often `pool recover` has given the pool a new statefile.
     package var recoveries = 0
+    /// The last recovery was made without any host that was still in the pool.
+    package var recoveryMayLackChanges = false
     /// A fence has ended this host's former boot.
     package var wasFenced = false
     /// As in `LivesetReport`.
@@ -131,6 +133,7 @@ extension LivesetSnapshot {
         beats = report.beats ?? []
         failed = report.failed ?? []
         recoveries = report.recoveries ?? 0
+        recoveryMayLackChanges = report.recoveryMayLackChanges == true
         wasFenced = report.wasFenced
         failedNumber = report.failedNumber
         cutOff = report.cutOff

@@ -53,6 +53,7 @@ final class SimulatedDaemonSocket: DaemonPort {
             (liveset.recoveries, liveset.generation) = (
                 count, PoolGeneration(UInt128(1 + (world.pool?.formatCount ?? 0))).uuid
             )
+            liveset.recoveryMayLackChanges = host.changes?.inUse.recovery?.mayLackChanges == true
         }
         published = (host.runNumber, world.time, liveset)
         return liveset

@@ -154,14 +154,16 @@ extension World {
 
     /// What an operator who knows the truth does for a VM that waits; true to confirm its start.
     ///
-    /// A VM that nobody has touched gets help only if its host, or that host's state, is gone for good.
+    /// A VM that nobody has touched gets help only if a host, or that host's state, is gone for good.
     func attend(to vm: VMEntry, in record: PoolRecord) -> Bool {
         let known = truth[vm.name]
         let isOrphan =
             vm.preconditions.unreportedOrder.map { pool != nil && pool?.newest.host(inRow: $0.host) == nil }
             == true
+        let isInspected =
+            known.isTouched || vm.preconditions.holds.contains(.definitionUnknown(cause: .olderRecord))
         guard !requests.isAtWork,
-            known.isTouched || isOrphan
+            isInspected || isOrphan
                 || vm.preconditions.holds.contains(.definitionUnknown(cause: .stateLost))
         else { return false }
         // The operator shuts the VM down outside the pool.
@@ -171,7 +173,7 @@ extension World {
             return false
         }
         var definition = SimulatedDefinition(record.definition(of: vm) ?? vm.name)
-        guard !isCurrent(definition), known.isTouched else { return true }
+        guard !isCurrent(definition), isInspected else { return true }
         (definition.disk, definition.version) = (known.disk, known.newestVersion)
         if let home = vm.ownership.home { hosts[home.host].hypervisor?.store(definition, as: vm.name) }
         return false

@@ -399,6 +399,12 @@ package struct ManagerState: Sendable {
         decider = taken.master == orders.host ? decider.inNextView : RestartDecider()
         taken.master = orders.host
         taken.masterNumber = liveset.masterNumber
+        if taken.recoveries ?? 0 < liveset.recoveries, liveset.recoveryMayLackChanges {
+            // An absent host may have run any VM since this record, and given it other disks ([REC-2]).
+            for vm in taken.vms where payloads.values.allSatisfy({ $0.report.guest(of: vm) == nil }) {
+                taken.update(vm.name) { $0.preconditions.holds.add(.definitionUnknown(cause: .olderRecord)) }
+            }
+        }
         taken.recoveries = liveset.recoveries > 0 ? liveset.recoveries : nil
         takenOver = taken.version
         part = taken
