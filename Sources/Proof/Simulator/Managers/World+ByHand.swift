@@ -31,7 +31,7 @@ extension World {
     /// Carries out the action; does nothing in a world without VMs.
     package func work(_ action: HandAction, on row: Int) {
         guard let hypervisor = hosts[row].hypervisor, !hypervisor.isDown, !isOverriding else { return }
-        requests.isAtWork = true
+        beginWorkByHand()
         mark(.byHand)
         for name in vmNames where isInPool(name, on: hosts[row]) {
             requests.stopped.insert(name)
@@ -141,8 +141,11 @@ extension World {
         return requests.override != nil
     }
 
+    /// The operator is busy from now on, and does not look after the VMs that wait.
+    package func beginWorkByHand() { requests.isAtWork = true }
+
     /// The operator ends clones and block jobs, and from now on looks after the VMs that wait.
-    func endWorkByHand() {
+    package func endWorkByHand() {
         requests.isAtWork = false
         for hypervisor in hosts.compactMap(\.hypervisor) {
             hypervisor.hookCalls.removeAll { $0.kind != .start }

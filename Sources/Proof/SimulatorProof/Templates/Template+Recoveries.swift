@@ -22,10 +22,14 @@ extension Template {
             for host in 0..<3 where host != victim { world.powerOn(host) }
             world.run(for: .seconds(20))
             let starts = world.guestStartCount
+            world.beginWorkByHand()
             world.strike(.recover)
             world.run(for: world.convergenceBound)
-            // The third VM stays off: nobody knows with which disks it ran last ([REC-3]).
-            stage.expect(world.guestStartCount == starts + 2, "the VMs of the two others run", in: world)
+            // The absent host may have run any VM last, with other disks ([REC-2]).
+            stage.expect(world.guestStartCount == starts, "the VMs wait for the operator", in: world)
+            world.endWorkByHand()
+            world.run(for: world.convergenceBound)
+            stage.expect(world.guestStartCount == starts + 3, "the confirmed VMs run", in: world)
             world.powerOn(victim)
             recover(world, stage)
         },
