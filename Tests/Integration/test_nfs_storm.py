@@ -11,7 +11,8 @@ from lab.boards import IPMI
 from lab.nfs.pool import NFSPool
 from lab.storm import storm
 
-pytestmark = pytest.mark.pool(kind=NFSPool, readmits=True)
+pytestmark = pytest.mark.pool(kind=NFSPool, readmits=True, set=["fencing.gate=off"],
+                              why="the stand-in for the NFS client sends from outside its host, so no gate would hold it back")
 
 
 def first(signs, host, since):
