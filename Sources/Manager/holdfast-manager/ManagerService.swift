@@ -226,7 +226,9 @@ final class ManagerService {
             handler: prefix.path + "/libexec/holdfast/drbd-handler",
             libvirtURI: settings.manager.libvirtURI,
             ends: { [keys, settings] mirror in
-                let networks = try DaemonClient(path: settings.paths.daemonSocket).status().networks
+                // One failure abandons a new mirror. Later the action is repeated, and a guest may wait.
+                let networks = try DaemonClient(path: settings.paths.daemonSocket)
+                    .status(retryingFor: mirror.stage == .creating ? .seconds(30) : .zero).networks
                 let (network, peer) = (
                     networks.first { $0.name == mirror.layout.network } ?? networks.last,
                     mirror.peer(of: settings.host.name)

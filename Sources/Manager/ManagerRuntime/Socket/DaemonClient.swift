@@ -1,5 +1,6 @@
 import Control
 package import DaemonAPI
+import LinuxPlatform
 package import ManagerAPI
 package import ManagerCore
 package import PoolModel
@@ -53,6 +54,19 @@ package final class DaemonClient: DaemonPort, ServiceDaemonPort {
     package func enable(by: String) throws(DaemonFailure) { _ = try call(EnableCommand(by: by)) }
     package func order(_ command: some DaemonOrder) throws(DaemonFailure) -> String {
         try call(command).message
+    }
+
+    /// The status of a daemon that may be slow or restarting. Only a worker may wait for it.
+    ///
+    /// - Throws: The last failure, once `timeout` has passed.
+    package func status(retryingFor timeout: TimeSpan) throws(DaemonFailure) -> StatusReport {
+        let clock = BootClock()
+        let deadline = clock.now() + timeout
+        while clock.now() < deadline {
+            if let report = try? status() { return report }
+            clock.sleep(until: clock.now() + .milliseconds(200))
+        }
+        return try status()
     }
 
     private func call<Command: AdminCommand>(_ command: Command) throws(DaemonFailure) -> Command.Reply {
