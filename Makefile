@@ -13,6 +13,8 @@ DESTDIR ?=
 M ?=
 K ?=
 ARGS ?=
+# For `make integration` and `make soak`: the only part to run. scripts/integration.sh lists them.
+export PART ?=
 # How many labs run side by side.
 export LANES ?= 16
 # What `make packages` builds. xcp is the RPM for XCP-ng and XenServer, and source the source RPM for EL 9 and 10.
@@ -61,7 +63,7 @@ test-all: test  ## Run what CI runs: also searches, mutants and more cases (root
 integration: tools  ## Run the integration cases (root); choose some with M=MARKER or K=NAME
 	@scripts/integration.sh "not soak" "$(M)" -k "$(K)" $(ARGS)
 
-soak: tools  ## Run the long storms and other repetitions (root; hours); M and K as above
+soak: tools  ## Run the long storms and other repetitions (root; hours); one part with PART=NAME
 	@scripts/integration.sh soak "$(M)" -k "$(K)" $(ARGS)
 
 mutants: deps  ## Break the protocol on purpose, and see that the proof notices

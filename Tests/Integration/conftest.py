@@ -63,6 +63,12 @@ def pytest_runtest_makereport(item):
         item.stash[HAS_FAILED] = True
 
 
+def pytest_runtest_logreport(report):
+    """Shows the error of a failed case at once, because the run may go on for an hour."""
+    if report.failed and "PYTEST_XDIST_WORKER" not in os.environ:
+        print(f"\n{report.longreprtext}", flush=True)
+
+
 @pytest.fixture(scope="session")
 def programs(pytestconfig):
     folder = pytestconfig.getoption("programs").resolve()

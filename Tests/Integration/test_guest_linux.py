@@ -20,6 +20,7 @@ SCRIPT = """mount -t ext4 /dev/vdb /mnt && { echo 'PRAGMA journal_mode=WAL; PRAG
     done; } | /usr/bin/sqlite3 -bail /mnt/db"""
 
 
+@pytest.mark.long
 def test_no_commit_is_lost(pool, pytestconfig):
     """The client is the file behind the guest's serial port. No lock keeps a second emulator off the disk."""
     disk, notes = pool.shared / "root.img", pool.shared / "client"

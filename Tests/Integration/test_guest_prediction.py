@@ -40,6 +40,7 @@ def starts_by_hand(pool, guest):
 
 
 @pytest.mark.parametrize("batch, count", [(0, 16), *(repeats(batch, 50) for batch in (1, 2, 3, 4))])
+@pytest.mark.long
 def test_prediction(pool, pytestconfig, batch, count):
     chance = random.Random(f"{pytestconfig.getoption('seed')} {batch}")
     pairs = [draw(pool, chance, number) for number in range(count)]

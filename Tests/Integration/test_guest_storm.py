@@ -217,6 +217,7 @@ class Over(BaseException):
 
 @pytest.mark.pool(kind=StormPool)
 @pytest.mark.parametrize("steps", [60, repeats(300)])
+@pytest.mark.long
 def test_storm(pool, pytestconfig, steps):
     tally = Counter()
     rounds = [Round(pool, 0, tally)]

@@ -70,6 +70,7 @@ def strike(pool, chance, kind):
 @pytest.mark.parametrize("faults, migrations", [(3, 6), (40, 1000)])
 @pytest.mark.pool(readmits=True)
 @pytest.mark.soak("test_all_four_cables, and the oracle HISTORY")
+@pytest.mark.longest
 def test_history_agrees_with_the_writes(pool, pytestconfig, faults, migrations):
     """Every restart is there with its length, and stays after routine work and a power cut of all hosts."""
     chance = random.Random(pytestconfig.getoption("seed"))

@@ -76,6 +76,7 @@ def recovers(pool):
 
 @pytest.mark.pool(readmits=True)
 @pytest.mark.parametrize("count", [2, repeats(2 * len(FAULTS))])
+@pytest.mark.longest
 def test_storm(pool, pytestconfig, count):
     for host, rate in zip(pool.hosts, (-500, 0, 500)):
         pool.fault("clock-rate", host, f"--ppm={rate}")
@@ -116,6 +117,7 @@ class ChangingPool(Pool):
 
 @pytest.mark.pool(kind=ChangingPool, readmits=True)
 @pytest.mark.soak("the swarm's changes, and test_a_running_pool_changes")
+@pytest.mark.long
 def test_faults_in_changes_of_the_pool(pool, pytestconfig):
     def during(change, host, chance):
         before, subject = pool.guests(), chance.choice([other for other in pool.hosts if other != host])

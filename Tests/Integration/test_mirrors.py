@@ -791,6 +791,7 @@ def twenty_mirrors_resync(pair, first, second):
 
 
 @pytest.mark.soak
+@pytest.mark.long
 def test_twenty_mirrors_resync_in_the_order_of_their_vms(pool):
     play(RoomyPair(pool), twenty_mirrors_resync)
 
@@ -800,6 +801,7 @@ class DatabasePair(EquippedPair):
 
 
 @pytest.mark.soak
+@pytest.mark.long
 def test_a_database_loses_no_commit_in_ten_power_losses(pool):
     pair = DatabasePair(pool)
     database = DatabaseGuest(pool, "database", pair.first)
@@ -827,6 +829,7 @@ def test_a_distant_statefile(pool):
 
 
 @pytest.mark.soak
+@pytest.mark.longest
 def test_fifty_random_faults(pool, pytestconfig):
     play(Pair(pool), *random.Random(pytestconfig.getoption("--seed")).choices(SINGLE + PARTIAL, k=50))
 

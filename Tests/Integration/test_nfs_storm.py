@@ -34,6 +34,7 @@ def disturb_server(pool, manner, chance):
 
 @pytest.mark.soak
 @pytest.mark.needs("fence_ipmilan", "ipmitool", "ipmi_sim")
+@pytest.mark.long
 def test_storm(pool, pytestconfig):
     """Boards lie, hang, answer late or switch the wrong host; the NFS server restarts, stalls or loses a host's locks."""
     guests = {name: pool.add_guest(name) for name in ("vm-db", "vm-web", "vm-plain")}

@@ -71,6 +71,7 @@ def test_an_outage_of_the_server_stops_no_host(new_pool, statefile, faults):
 @pytest.mark.pool(readmits=True)
 @pytest.mark.parametrize("statefile, stalls", [("nfs", [20]), *(
     repeats(kind, [30, 70, 110] * 3 + [30]) for kind in ("nfs", "iscsi"))], ids=["once", "nfs", "iscsi"])
+@pytest.mark.long
 def test_a_death_that_stalls_the_storage_costs_no_other_host(new_pool, statefile, stalls):
     """Every second victim is the master [LEASE-Q]."""
     pool = new_pool(statefile=statefile, why="each transport fails in its own way")

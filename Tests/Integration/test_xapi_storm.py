@@ -11,6 +11,7 @@ from lab.xapi.pool import XAPIPool
 pytestmark = [pytest.mark.xapi, pytest.mark.soak, pytest.mark.pool(kind=XAPIPool)]
 
 
+@pytest.mark.longest
 def test_storm(pool, pytestconfig):
     """XAPI is never misled, and a fault resets at most its own host."""
     def restart_toolstack(host):
