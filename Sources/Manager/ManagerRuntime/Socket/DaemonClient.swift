@@ -56,7 +56,7 @@ package final class DaemonClient: DaemonPort, ServiceDaemonPort {
         try call(command).message
     }
 
-    /// The status of a daemon that may be slow or restarting. Only a worker may wait for it.
+    /// The status of a daemon that may be slow or restarting, for a worker that can wait.
     ///
     /// - Throws: The last failure, once `timeout` has passed.
     package func status(retryingFor timeout: TimeSpan) throws(DaemonFailure) -> StatusReport {
