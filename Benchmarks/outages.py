@@ -5,7 +5,8 @@ usage: Benchmarks/outages.py [--former PROGRAMS] [--plot FILE.svg] [--restart | 
 
 The free cut grows in steps of 1 s, each tried twice, until a host is reset. The restart time is the median of three power losses.
 --restart measures only that time, five times for each of the two builds, in this build's lab.
-Holdfast's statefile is on NFS. sbd's disk is a block device, which stalls with the cable. --throughput needs iperf3, and --plot matplotlib.
+Holdfast's statefile is on NFS. sbd's disk is a block device, which stalls with the cable.
+--throughput needs iperf3. --plot needs matplotlib.
 --wake-up takes the switch away for 100 s and for 200 s, and measures from its return to a guest's next write. The disk is on NBD through
 QEMU's client, or on the kernel's NFS in two emulated machines.
 """
