@@ -36,6 +36,17 @@ private func freshStatus() -> EngineStatus {
 }
 
 @Suite struct MessageTests {
+    @Test func aRemovedHostIsNamedByItsRow() {
+        let context = AnnouncementContext(
+            hosts: ["lab1", ""],
+            own: HostIndex(0),
+            now: instant(100),
+            timing: Timing(.standard)
+        )
+        let record = EventRecord(.peerUnheard(HostIndex(1), lastHeard: instant(95)), in: context)
+        #expect(record.message.hasPrefix("\(HostIndex(1)) is unheard"))
+    }
+
     @Test func aSelfFenceReportsEveryFigureBehindIt() {
         var members = HostSet(first: 3)
         members.remove(HostIndex(1))

@@ -35,7 +35,7 @@ package struct AnnouncementContext: Sendable {
 
     /// A host's name, or its row if it has none.
     package func name(_ host: HostIndex) -> String {
-        host.row < hosts.count ? hosts[host.row] : host.description
+        host.row < hosts.count && !hosts[host.row].isEmpty ? hosts[host.row] : host.description
     }
 
     /// The names of a set: `lab1, lab2`, or `none`.

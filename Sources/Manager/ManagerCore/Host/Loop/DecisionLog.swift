@@ -32,7 +32,7 @@ extension LoopPart {
             log.warning("'\(vm)': \(text)", metadata: ["vm": vm])
         case .move(let vm, let step):
             log.notice("'\(vm)': \(words(step))", metadata: ["vm": vm, "reason": "move"])
-        case .returned(let host): log.notice("\(name(host)) is back from its maintenance")
+        case .returned(let host): log.notice("the maintenance of \(name(host)) has ended")
         case .outage(let outage, _):
             let text = outage.ended == nil ? "is down (\(outage.cause.rawValue))" : "is no longer down"
             log.info("'\(outage.vm)' \(text)", metadata: ["vm": outage.vm])
