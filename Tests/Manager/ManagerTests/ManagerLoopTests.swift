@@ -158,6 +158,31 @@ struct ManagerLoopTests {
         #expect(written == newest)
     }
 
+    @Test(
+        "a host that reports its membership keeps a disabled pool on, unless it was removed",
+        arguments: [("lab2", false), ("", true)]
+    )
+    func lastReport(name: String, isOff: Bool) throws {
+        let state = LoopState(
+            settings: ManagerLoop.Settings(host: "lab1", boot: "b", readInterval: .seconds(1)),
+            daemon: AgreedDaemon(AgreedPool(), 0),
+            driver: MemoryHypervisor(),
+            host: LinuxHost(),
+            operators: ManagerSharedState(host: "lab1", waker: try Waker()),
+            log: LoopLog(Logger(label: "lab1") { _ in SwiftLogNoOpLogHandler() })
+        )
+        var report = ManagerReport(host: 1, boot: "b")
+        report.facts = HostFacts(daemonError: "")
+        report.facts?.phase = .member
+        let areas: [AreaContent] = [.blank, .payload(sequence: 1, RecordPayload(report: report, master: nil))]
+        state.core = ManagerState(host: 0, boot: "b", content: .blank, budget: RecordBudget(bytes: 1 << 18))
+        state.core?.learn(AreaReading(number: 1, areas: areas), now: BootClock().now())
+        state.view.hosts = ["lab1", name]
+        state.view.liveset = LivesetSnapshot(hosts: state.view.hosts, own: 0, boot: "b")
+        state.view.liveset?.poolState = .disabled
+        #expect(RecordReader(state, store: try RecordStore(loopWaker: Waker())).isOff == isOff)
+    }
+
     @Test("a request to every host stands until each has answered, also in a pool that is not active")
     func task() throws {
         let directory = try Self.directoryWithStatefile()

@@ -95,12 +95,14 @@ extension LoopPart {
             && !workingReports.values.contains { $0.facts?.phase == .member }
     }
 
-    /// The reports of the other hosts whose managers are not silent.
+    /// The reports of the pool's other hosts whose managers are not silent.
+    ///
+    /// The last report of a removed host stays on the statefile, and may still call that host a member.
     var workingReports: [Int: ManagerReport] {
         guard let core else { return [:] }
-        let silent = core.silentHosts
+        let removed = view.hosts.indices.filter { view.hosts[$0].isEmpty }
         var reports = core.payloads.mapValues(\.report)
-        for row in silent.union([core.orders.host]) { reports[row] = nil }
+        for row in core.silentHosts.union(removed + [core.orders.host]) { reports[row] = nil }
         return reports
     }
 
@@ -128,5 +130,7 @@ extension LoopPart {
         shared.errors[part] = error
     }
 
-    func name(_ row: Int) -> String { view.hosts.indices.contains(row) ? view.hosts[row] : "host #\(row)" }
+    func name(_ row: Int) -> String {
+        view.hosts.indices.contains(row) && !view.hosts[row].isEmpty ? view.hosts[row] : "host #\(row)"
+    }
 }
