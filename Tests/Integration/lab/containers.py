@@ -134,12 +134,17 @@ class Host:
     def log_length(self):
         return len((self.folder / "log/hardware.log").read_text())
 
-    def power_off(self):
+    def end_powered_span(self):
         self.powered[-1] = slice(self.powered[-1].start, self.powered[-1].stop or self.log_length())
+
+    def power_off(self):
+        self.end_powered_span()
         run("ip", "-n", self.site.switch, "link", "set", self.name, "down")
         (self.cgroup / "cgroup.kill").write_text("1")
 
     def power_on(self):
+        # The host may have shut down by itself.
+        self.end_powered_span()
         self.powered.append(slice(self.log_length(), None))
         run("ip", "-n", self.site.switch, "link", "set", self.name, "up")
         self.boot()
