@@ -207,3 +207,16 @@ def test_unprotected_vms_outlive_a_cut_or_return_with_their_host(pool):
     pool.power_on("lab2")
     pool.wait_until_whole()
     expect(not happens(10, lambda: "running" in pool.virsh("lab2", "domstate", "plain")), "a loss of power is no fence")
+
+
+class SlowNAS(OneCable):
+    """While the pool is created, each request takes 30 ms, as a commit to spinning disks can."""
+
+    def create(self, *words):
+        with self.queueing("stor1", 30):
+            return super().create(*words)
+
+
+@pytest.mark.pool(kind=SlowNAS, hosts=2, vms=0)
+def test_a_pool_is_created_on_a_slow_nas(pool):
+    assert pool.is_whole()

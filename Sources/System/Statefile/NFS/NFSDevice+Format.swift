@@ -9,6 +9,9 @@ extension NFSDevice {
     ///
     /// Every file is new, so that no write of a former incarnation can land in it. Hosts of the former
     /// generation then find no record of theirs.
+    ///
+    /// The server commits hundreds of requests, one after the other. So `deadline` is only for the first of
+    /// them, and each file has a deadline of its own.
     package mutating func formatBallots(
         _ buffer: borrowing AlignedBuffer,
         _ geometry: StatefileGeometry,
@@ -20,6 +23,7 @@ extension NFSDevice {
             guard let header = layout?.header, header.geometry == geometry else { throw .closed(address) }
             let ballots = try makeDirectory(.ballots, header, deadline: deadline)
             for row in 0..<geometry.hostCount {
+                let deadline = ToolTimeouts.deadline
                 let file = try makeFile(row, in: ballots, deadline: deadline)
                 let bytes = row * ballots.fileBytes..<(row + 1) * ballots.fileBytes
                 try session.writeLent(
@@ -33,16 +37,17 @@ extension NFSDevice {
                 )
                 try publish(row, in: ballots, deadline: deadline)
             }
-            try removeOthers(in: ballots, deadline: deadline)
+            try removeOthers(in: ballots)
             if geometry.hasPoolRecords {
-                let records = try makeDirectory(.poolRecords, header, deadline: deadline)
+                let records = try makeDirectory(.poolRecords, header, deadline: ToolTimeouts.deadline)
                 for row in 0..<geometry.hostCount {
+                    let deadline = ToolTimeouts.deadline
                     recordFiles[row] = try makeFile(row, in: records, deadline: deadline)
                     try publish(row, in: records, deadline: deadline)
                 }
-                try removeOthers(in: records, deadline: deadline)
+                try removeOthers(in: records)
             }
-            try findLayout(deadline: deadline)
+            try findLayout(deadline: ToolTimeouts.deadline)
         } catch {
             throw fail(error)
         }
@@ -100,17 +105,15 @@ extension NFSDevice {
         }
     }
 
-    private mutating func removeOthers(
-        in directory: RunDirectory,
-        deadline: MonotonicInstant
-    ) throws(NFSError) {
+    private mutating func removeOthers(in directory: RunDirectory) throws(NFSError) {
         try session.lend(.closed(address)) { session throws(NFSError) in
+            let deadline = ToolTimeouts.deadline
             for name in try session.list(directory.handle, name: directory.name, deadline: deadline) {
                 let file = RunFileName(name)
                 let isOurs = file != nil || RunFileName.isTemporary(name)
                 let isNew = file.map { $0.run == 0 && $0.row < directory.codec.geometry.hostCount } ?? false
                 guard isOurs, !isNew else { continue }
-                try session.remove(name, in: directory.handle, deadline: deadline)
+                try session.remove(name, in: directory.handle, deadline: ToolTimeouts.deadline)
             }
         }
     }

@@ -26,7 +26,7 @@ extension NFSDevice {
             }
             for part in [RunPart.ballots, .poolRecords] where made.contains(.directory(part)) {
                 try session.lend(.closed(address)) { session throws(NFSError) in
-                    try NFSDevice.removeDirectory(part.directoryName, over: &session, deadline: deadline)
+                    try NFSDevice.removeDirectory(part.directoryName, over: &session)
                 }
             }
             made = []
@@ -35,11 +35,9 @@ extension NFSDevice {
         }
     }
 
-    private static func removeDirectory(
-        _ name: String,
-        over session: inout NFSSession,
-        deadline: MonotonicInstant
-    ) throws(NFSError) {
+    /// Each file has a deadline of its own, as in `formatBallots`.
+    private static func removeDirectory(_ name: String, over session: inout NFSSession) throws(NFSError) {
+        var deadline: MonotonicInstant { ToolTimeouts.deadline }
         guard let directory = try session.lookUp(name, in: session.root, deadline: deadline) else { return }
         for file in try session.list(directory.handle, name: name, deadline: deadline) {
             try session.remove(file, in: directory.handle, deadline: deadline)
