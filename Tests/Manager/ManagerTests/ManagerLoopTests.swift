@@ -174,9 +174,9 @@ struct ManagerLoopTests {
         var report = ManagerReport(host: 1, boot: "b")
         report.facts = HostFacts(daemonError: "")
         report.facts?.phase = .member
-        let areas: [AreaContent] = [.blank, .payload(sequence: 1, RecordPayload(report: report, master: nil))]
+        let area = AreaContent.payload(sequence: 1, RecordPayload(report: report, master: nil))
         state.core = ManagerState(host: 0, boot: "b", content: .blank, budget: RecordBudget(bytes: 1 << 18))
-        state.core?.learn(AreaReading(number: 1, areas: areas), now: BootClock().now())
+        state.core?.learn(AreaReading(number: 1, areas: [.blank, area]), now: BootClock().now())
         state.view.hosts = ["lab1", name]
         state.view.liveset = LivesetSnapshot(hosts: state.view.hosts, own: 0, boot: "b")
         state.view.liveset?.poolState = .disabled
