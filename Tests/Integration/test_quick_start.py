@@ -107,7 +107,10 @@ def migrate_over_ssh(site):
 
 def purge(hosts, boots):
     hosts[0].run("holdfast", "pool", "ha-disable", "--yes")
+    # The command waits only 10 s, and Ceph can pause for longer after a host's return.
     for host in hosts:
+        within(PATIENCE, f"{host.hostname} is disarmed",
+               lambda: "this host is not armed" in host.run("holdfast", "status", check=False).stdout)
         host.run("apt-get", "purge", "-y", "holdfast")
     assert "web" in expect_writes(hosts, boots).run("virsh", "list", "--persistent", "--autostart").stdout
 
