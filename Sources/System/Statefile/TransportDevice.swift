@@ -152,20 +152,19 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
 
     package mutating func formatBallots(
         _ buffer: borrowing AlignedBuffer,
-        _ geometry: StatefileGeometry,
-        until deadline: MonotonicInstant
+        _ geometry: StatefileGeometry
     ) throws(StatefileError) {
-        try block?.formatBallots(buffer, geometry, until: deadline)
-        try iscsi?.formatBallots(buffer, geometry, until: deadline)
-        try rados?.formatBallots(buffer, geometry, until: deadline)
-        try nfs?.formatBallots(buffer, geometry, until: deadline)
+        try block?.formatBallots(buffer, geometry)
+        try iscsi?.formatBallots(buffer, geometry)
+        try rados?.formatBallots(buffer, geometry)
+        try nfs?.formatBallots(buffer, geometry)
     }
 
-    package mutating func removeCreatedFiles(until deadline: MonotonicInstant) {
-        block?.removeCreatedFiles(until: deadline)
-        iscsi?.removeCreatedFiles(until: deadline)
-        rados?.removeCreatedFiles(until: deadline)
-        nfs?.removeCreatedFiles(until: deadline)
+    package mutating func removeCreatedFiles() {
+        block?.removeCreatedFiles()
+        iscsi?.removeCreatedFiles()
+        rados?.removeCreatedFiles()
+        nfs?.removeCreatedFiles()
     }
 
     package mutating func settle(until deadline: MonotonicInstant) {

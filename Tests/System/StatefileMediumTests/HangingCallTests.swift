@@ -65,7 +65,7 @@ private struct HangingDevice: FlatStatefileDevice, ~Copyable {
     }
 
     mutating func settle(until deadline: MonotonicInstant) {}
-    mutating func removeCreatedFiles(until deadline: MonotonicInstant) { close() }
+    mutating func removeCreatedFiles() { close() }
 }
 
 /// Keeps the bytes of a format.

@@ -94,7 +94,7 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
     }
 
     /// Removes the file that this device created.
-    package mutating func removeCreatedFiles(until deadline: MonotonicInstant) {
+    package mutating func removeCreatedFiles() {
         close()
         if hasMadeFile { StatefileFile.remove(path) }
         hasMadeFile = false

@@ -119,7 +119,7 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
     }
 
     /// Only closes the device, because formatting does not create a logical unit.
-    package mutating func removeCreatedFiles(until deadline: MonotonicInstant) { close() }
+    package mutating func removeCreatedFiles() { close() }
 
     /// Continues session setup; a successful login settles the late writes of its portal.
     package mutating func settle(until deadline: MonotonicInstant) { serveOthers() }

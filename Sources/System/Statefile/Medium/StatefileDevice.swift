@@ -61,14 +61,13 @@ package protocol StatefileDevice: ~Copyable {
         subBlock: Int,
         until deadline: MonotonicInstant
     ) throws(StatefileError)
-    /// *Format*: writes the whole ballot area from `buffer`.
+    /// *Format*: writes the whole ballot area from `buffer`. Each request has `ToolTimeouts.deadline`.
     mutating func formatBallots(
         _ buffer: borrowing AlignedBuffer,
-        _ geometry: StatefileGeometry,
-        until deadline: MonotonicInstant
+        _ geometry: StatefileGeometry
     ) throws(StatefileError)
     /// Removes the files that a failed *format* created, and closes the device.
-    mutating func removeCreatedFiles(until deadline: MonotonicInstant)
+    mutating func removeCreatedFiles()
     /// Tries to make sure that no late write can land any more.
     mutating func settle(until deadline: MonotonicInstant)
     /// Throws if a daemon of this host could not write here.
@@ -112,11 +111,10 @@ extension FlatStatefileDevice where Self: ~Copyable {
     /// Writes the ballot area.
     package mutating func formatBallots(
         _ buffer: borrowing AlignedBuffer,
-        _ geometry: StatefileGeometry,
-        until deadline: MonotonicInstant
+        _ geometry: StatefileGeometry
     ) throws(StatefileError) {
         let area = geometry.ballotArea
-        try write(buffer, byteCount: area.count, offsetBytes: area.lowerBound, until: deadline)
+        try write(buffer, byteCount: area.count, offsetBytes: area.lowerBound, until: ToolTimeouts.deadline)
     }
 }
 

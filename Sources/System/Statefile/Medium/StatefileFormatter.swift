@@ -56,7 +56,7 @@ package enum StatefileFormatter {
         do throws(StatefileError) {
             return try formatOpened(plan, on: &device, authenticator: &authenticator)
         } catch {
-            device.removeCreatedFiles(until: ToolTimeouts.deadline)
+            device.removeCreatedFiles()
             throw error
         }
     }
@@ -101,10 +101,10 @@ package enum StatefileFormatter {
             staging.withMutableBytes(in: 0..<bytes.count) { copy in
                 for index in bytes.indices { copy[index] = bytes[index] }
             }
-            let deadline = ToolTimeouts.deadline
             if offset == geometry.ballotArea.lowerBound {
-                try device.formatBallots(staging, geometry, until: deadline)
+                try device.formatBallots(staging, geometry)
             } else {
+                let deadline = ToolTimeouts.deadline
                 try device.write(staging, byteCount: bytes.count, offsetBytes: offset, until: deadline)
             }
         }

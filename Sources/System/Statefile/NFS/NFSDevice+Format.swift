@@ -1,6 +1,6 @@
 package import ByteFormat
 import LinuxPlatform
-package import PoolModel
+import PoolModel
 package import StatefileLayout
 
 /// *Format* leaves only one file per row, of run 0, in each of the two directories.
@@ -10,20 +10,18 @@ extension NFSDevice {
     /// Every file is new, so that no write of a former incarnation can land in it. Hosts of the former
     /// generation then find no record of theirs.
     ///
-    /// The server commits hundreds of requests, one after the other. So `deadline` is only for the first of
-    /// them, and each file has a deadline of its own.
+    /// The server commits hundreds of requests, one after the other. So each has a deadline of its own.
     package mutating func formatBallots(
         _ buffer: borrowing AlignedBuffer,
-        _ geometry: StatefileGeometry,
-        until deadline: MonotonicInstant
+        _ geometry: StatefileGeometry
     ) throws(StatefileError) {
+        var deadline: MonotonicInstant { ToolTimeouts.deadline }
         do throws(NFSError) {
             // The header was written before, with this geometry.
             try findLayout(deadline: deadline)
             guard let header = layout?.header, header.geometry == geometry else { throw .closed(address) }
             let ballots = try makeDirectory(.ballots, header, deadline: deadline)
             for row in 0..<geometry.hostCount {
-                let deadline = ToolTimeouts.deadline
                 let file = try makeFile(row, in: ballots, deadline: deadline)
                 let bytes = row * ballots.fileBytes..<(row + 1) * ballots.fileBytes
                 try session.writeLent(
@@ -39,15 +37,14 @@ extension NFSDevice {
             }
             try removeOthers(in: ballots)
             if geometry.hasPoolRecords {
-                let records = try makeDirectory(.poolRecords, header, deadline: ToolTimeouts.deadline)
+                let records = try makeDirectory(.poolRecords, header, deadline: deadline)
                 for row in 0..<geometry.hostCount {
-                    let deadline = ToolTimeouts.deadline
                     recordFiles[row] = try makeFile(row, in: records, deadline: deadline)
                     try publish(row, in: records, deadline: deadline)
                 }
                 try removeOthers(in: records)
             }
-            try findLayout(deadline: ToolTimeouts.deadline)
+            try findLayout(deadline: deadline)
         } catch {
             throw fail(error)
         }

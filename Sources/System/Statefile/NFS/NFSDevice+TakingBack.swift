@@ -1,4 +1,4 @@
-package import PoolModel
+import PoolModel
 
 /// A part that *format* creates if it is missing.
 enum MadePart: Hashable, Sendable {
@@ -13,9 +13,10 @@ extension NFSDevice {
     ///
     /// The main file goes first, so that the rest cannot be mistaken for a statefile. Leftovers do not block
     /// the next *format*.
-    package mutating func removeCreatedFiles(until deadline: MonotonicInstant) {
+    package mutating func removeCreatedFiles() {
         defer { close() }
         guard !made.isEmpty else { return }
+        let deadline = ToolTimeouts.deadline
         do throws(NFSError) {
             // The session may have ended with the request that failed.
             if session?.isOpen != true { session = try NFSSession.open(address, deadline: deadline) }

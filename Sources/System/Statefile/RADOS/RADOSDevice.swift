@@ -218,8 +218,8 @@ package struct RADOSDevice: FlatStatefileDevice, ~Copyable {
         }
     }
 
-    package mutating func removeCreatedFiles(until deadline: MonotonicInstant) {
-        _ = try? client?.ask(ObjectRequest(.takeBack), until: deadline)
+    package mutating func removeCreatedFiles() {
+        _ = try? client?.ask(ObjectRequest(.takeBack), until: ToolTimeouts.deadline)
         close()
     }
 }
