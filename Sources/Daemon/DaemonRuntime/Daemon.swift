@@ -22,12 +22,16 @@ struct Daemon {
     let signals: StopSignals
     let log: DaemonLog
     private let logThread: LogThread
+    /// Why the memory could not be locked; nil if it is.
+    private let lockError: SystemError?
     let notice: @Sendable (String, Int32?) -> Void = { Systemd.notify($0, descriptor: $1) }
 
-    /// Prepares what everything else needs: signals, log.
+    /// Prepares what everything else needs: locked memory, signals, log.
     init(settings: DaemonSettings, keys: LiveKeys) throws(StartFailure) {
         self.settings = settings
         self.keys = keys
+        // The lock fills the whole stack of each thread that runs already.
+        lockError = MemoryLock.lockAll()
         do {
             signals = try StopSignals()
             logThread = try LogThread(program: "holdfastd")
@@ -171,7 +175,7 @@ struct Daemon {
         return gate
     }
 
-    /// Locks the memory, and logs the start and any safety warnings.
+    /// Logs the start and any safety warnings.
     private func reportStart(_ shared: DaemonSharedState) {
         log.write(
             .daemonStarted,
@@ -179,9 +183,7 @@ struct Daemon {
             "holdfastd \(HoldfastVersion.text) starts on \(settings.host.name), \(settings.timing.words), D ="
                 + " \(settings.timing.derived.certainlyDead), configuration \(settings.file)"
         )
-        if let error = MemoryLock.lockAll() {
-            shared.warn(SafetyWarnings.notLocked(error))
-        }
+        if let lockError { shared.warn(SafetyWarnings.notLocked(lockError)) }
         for warning in shared.warnings { log.weakened(warning) }
     }
 
