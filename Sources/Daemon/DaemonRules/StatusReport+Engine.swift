@@ -2,18 +2,6 @@ import DaemonAPI
 package import LivesetEngine
 package import PoolModel
 
-/// The names of a pool's hosts by row; a free row has an empty name.
-package struct RowNames {
-    private let rows: [String]
-
-    package init(_ rows: [String]) { self.rows = rows }
-
-    package func name(_ host: HostIndex) -> String {
-        host.row < rows.count ? rows[host.row] : host.description
-    }
-    package func names(_ set: HostSet) -> [String] { set.map(name) }
-}
-
 extension MonotonicInstant {
     /// The age of `instant` in milliseconds; nil for an instant that stands for never.
     package func milliseconds(since instant: MonotonicInstant?) -> Int? {

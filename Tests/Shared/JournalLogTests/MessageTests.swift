@@ -45,6 +45,7 @@ private func freshStatus() -> EngineStatus {
         )
         let record = EventRecord(.peerUnheard(HostIndex(1), lastHeard: instant(95)), in: context)
         #expect(record.message.hasPrefix("\(HostIndex(1)) is unheard"))
+        #expect(record.level == .info)
     }
 
     @Test func aSelfFenceReportsEveryFigureBehindIt() {

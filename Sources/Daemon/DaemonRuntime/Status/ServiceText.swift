@@ -13,7 +13,7 @@ enum ServiceText {
         leastLease: TimeSpan? = nil
     ) -> String {
         guard let status else { return "starting" }
-        func name(_ host: HostIndex) -> String { host.row < hosts.count ? hosts[host.row] : host.description }
+        let name = RowNames(hosts).name
         var text = PhaseWord(status.phase).rawValue
         if status.view.epoch != .zero {
             text += ", view \(status.view.epoch) \(PoolStateWord(status.view.state).rawValue)"

@@ -35,7 +35,7 @@ enum SafetyWarnings {
             let lossy = heard.filter(figures.lossyPeers[index].contains)
             let hosts = lossy.count > 1 && lossy == heard ? [engine.own] : lossy
             return hosts.map {
-                Condition(.packetLoss, .host(RowNames(facts.hosts).name($0)), ["network": network.name])
+                Condition(.packetLoss, .host(facts.name($0)), ["network": network.name])
             }
         }
     }

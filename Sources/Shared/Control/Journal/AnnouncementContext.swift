@@ -1,3 +1,4 @@
+import DaemonAPI
 package import LivesetEngine
 package import PoolModel
 
@@ -34,9 +35,7 @@ package struct AnnouncementContext: Sendable {
     }
 
     /// A host's name, or its row if it has none.
-    package func name(_ host: HostIndex) -> String {
-        host.row < hosts.count && !hosts[host.row].isEmpty ? hosts[host.row] : host.description
-    }
+    package func name(_ host: HostIndex) -> String { RowNames(hosts).name(host) }
 
     /// The names of a set: `lab1, lab2`, or `none`.
     package func names(_ set: HostSet) -> String {

@@ -28,9 +28,11 @@ extension EventRecord {
                 fields: context.fields(["PEER": context.name(host)])
             )
         }
-        /// The log level for the silence of `host`; silence is expected from a host that has left.
+        /// The log level for the silence of `host`; silence is expected from a host that has left or was
+        /// removed.
         func silence(of host: HostIndex) -> EventLevel {
-            context.status?.peers[host].phase.isTombstone == true ? .info : .warning
+            let hasLeft = context.status?.peers[host].phase.isTombstone == true
+            return hasLeft || RowNames(context.hosts).isVacant(host) ? .info : .warning
         }
         switch announcement {
         case .peerUnheard(let host, let last):

@@ -130,7 +130,5 @@ extension LoopPart {
         shared.errors[part] = error
     }
 
-    func name(_ row: Int) -> String {
-        view.hosts.indices.contains(row) && !view.hosts[row].isEmpty ? view.hosts[row] : "host #\(row)"
-    }
+    func name(_ row: Int) -> String { view.knownLiveset.name(row) }
 }
