@@ -44,7 +44,7 @@ extension LibvirtConnection {
         return versions
     }
 
-    /// The daemon's version, for which libvirt need not probe an emulator.
+    /// The version of libvirt's daemon. Asking for it starts no emulator.
     ///
     /// The corresponding C function is `virConnectGetLibVersion`.
     func libvirtVersion() -> [Int]? {
