@@ -21,11 +21,12 @@ enum LargePool {
         let words = CommandLine.arguments
         switch (words.dropFirst().first, words.count) {
         case ("daemon", 3): try AdminServer(path: words[2], router: daemon()).run()
-        case ("manager", 3): try AdminServer(path: words[2], router: manager()).run()
+        case ("manager", 3): try AdminServer(path: words[2], router: manager(isChecked: true)).run()
+        case ("unchecked", 3): try AdminServer(path: words[2], router: manager(isChecked: false)).run()
         case ("plan", 3): try plan(failures: Int(words[2]) ?? 0)
         case ("record", 2): try printRecord()
         default:
-            print("usage: holdfast-large-pool daemon SOCKET | manager SOCKET | plan FAILURES | record")
+            print("usage: holdfast-large-pool daemon|manager|unchecked SOCKET | plan FAILURES | record")
             exit(64)
         }
     }
@@ -96,8 +97,14 @@ enum LargePool {
         return liveset
     }
 
-    private static func manager() throws -> AdminRouter {
-        let (record, reports) = importVMs(liveset)
+    /// Unless `isChecked`, no standby check has a result, so the verdict on each VM has to ask every host.
+    private static func manager(isChecked: Bool) throws -> AdminRouter {
+        let (record, unchecked) = importVMs(liveset)
+        var reports = unchecked
+        var checks = HypervisorReport()
+        (checks.standby.coversThrough, checks.standby.testDomain) = (record.version, .passed)
+        checks.standby.isPending = false
+        for row in reports.indices where isChecked { reports[row].hypervisor = checks }
         var core = ManagerState(host: 0, boot: "boot", content: .blank, budget: RecordBudget(bytes: 16 << 20))
         core.learn(liveset)
         let areas = names.indices.map { row in

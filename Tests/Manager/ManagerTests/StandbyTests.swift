@@ -36,7 +36,7 @@ struct StandbyTests {
     /// The verdict on the VM, the code of its condition, and the codes of the first standby's reasons.
     private func verdict(_ lab: RunningPool) throws -> (Protection?, Condition.Code?, [String]) {
         let (judge, vm) = (ProtectionJudge(lab.pool.transaction), try #require(lab.pool.record.vm("db")))
-        let row = judge.row(of: 1, for: vm)
+        let row = try #require(judge.row(of: 1, for: vm))
         let reasons = ([row.ineligible] + row.checks.map(\.reason)).compactMap { $0?.code }
         return (judge.verdict(on: vm)?.protection, judge.condition(of: vm)?.code, reasons)
     }

@@ -9,18 +9,18 @@ extension ReportBuilder {
     /// The conditions of the VMs.
     ///
     /// It goes through all VMs. The result changes only with `ManagerView.changeCount` and the liveset.
-    package var vmConditions: [Condition] {
-        guard let record, liveset.isMember || liveset.poolState == .disabled else { return [] }
+    package var vmConditions: [Condition] { vmConditions(makeJudge()) }
+
+    func vmConditions(_ judge: ProtectionJudge?) -> [Condition] {
+        guard let record, let judge, liveset.isMember || liveset.poolState == .disabled else { return [] }
         let (evidence, silent) = (Evidence(liveset: liveset, reports: reports), view.core?.silentHosts ?? [])
         let departures = record.vms.filter(\.hasLeft).map { vm in
             let state = vm.mayRunTwice ? nil : evidence.migrationByHand(of: vm, silent: silent)
             return state.map { vm.condition(.vmNotRunning, ["state": "it \($0)"]) } ?? departure(of: vm)
         }
         guard liveset.isMember else { return departures }
-        let transaction = transaction(record)
-        let judge = ProtectionJudge(transaction)
-        var found =
-            departures + record.vms.flatMap { $0.hasLeft ? [] : conditions(of: $0, judge) }
+        let transaction = judge.transaction
+        var found = departures + record.vms.flatMap { $0.hasLeft ? [] : conditions(of: $0, judge) }
         found += transaction.brokenRules.map { Condition(.ruleBroken, .rule($0.name), ["reason": $0.text]) }
         if record.vms.allSatisfy({ $0.spec.priority == .unprotected }) {
             found.append(Condition(.noVMProtected))

@@ -3,14 +3,18 @@ import FailoverPlanner
 package import ManagerAPI
 
 /// What the standby checks mean for an operator (decision 0330).
-struct ProtectionJudge {
+///
+/// One is made for each report. It judges each VM once, because a verdict may have to ask every host.
+final class ProtectionJudge {
     let transaction: RecordTransaction
-    private let freeMiB: [Int]
+    private let hosts: [StandbyHost]
     private let users: DiskUsers
+    /// By the VM's name.
+    private var verdicts: [String: ProtectionVerdict] = [:]
 
     init(_ transaction: RecordTransaction) {
         self.transaction = transaction
-        freeMiB = transaction.plannerHosts().map(\.freeMiB)
+        hosts = transaction.standbyHosts()
         users = DiskUsers(transaction, vms: transaction.record.vms)
     }
 
@@ -20,7 +24,9 @@ struct ProtectionJudge {
         guard vm.preconditions.holds.isEmpty, users.rival(of: vm) == nil else {
             return ProtectionVerdict(protection: .atRisk)
         }
-        return transaction.protection(of: vm, on: order.host, freeMiB: freeMiB)
+        let verdict = verdicts[vm.name] ?? transaction.protection(of: vm, on: order.host, among: hosts)
+        verdicts[vm.name] = verdict
+        return verdict
     }
 
     /// Says that a VM which should run, but does not, can start on one host only; nil for any other VM.
@@ -33,16 +39,18 @@ struct ProtectionJudge {
     func finding(about vm: VMEntry, _ verdict: ProtectionVerdict) -> Condition? {
         guard verdict.protection != .protected, let own = vm.startOrders.first?.host else { return nil }
         let name = transaction.name
-        let reasons = verdict.results.compactMap { host, result -> String? in
+        var reasons: [String] = []
+        for (host, result) in verdict.results where reasons.count < 3 {
             switch result {
-            case .unknown(let cause): "\(name(host)) \(cause)"
-            case .failed(let obstacle) where verdict.protection == .atRisk: "\(name(host)) \(obstacle)"
-            case .failed, .passed: nil
+            case .unknown(let cause): reasons.append("\(name(host)) \(cause)")
+            case .failed(let obstacle) where verdict.protection == .atRisk:
+                reasons.append("\(name(host)) \(obstacle)")
+            case .failed, .passed: break
             }
         }
         let reason =
             users.rival(of: vm)?.description ?? vm.preconditions.holds.reason
-            ?? (reasons.isEmpty ? "the pool has no other host" : reasons.prefix(3).joined(separator: "; "))
+            ?? (reasons.isEmpty ? "the pool has no other host" : reasons.joined(separator: "; "))
         let code: Condition.Code = verdict.protection == .atRisk ? .vmAtRisk : .vmUnverified
         return vm.condition(code, ["place": name(own), "reason": reason])
     }
@@ -82,18 +90,21 @@ struct ProtectionJudge {
 
     /// The checks of each host that does not have the VM.
     func rows(for vm: VMEntry) -> [StandbyRow] {
-        transaction.input.liveset.rows.filter { row in !vm.startOrders.contains { $0.host == row } }.map {
-            row(of: $0, for: vm)
-        }
+        hosts.filter { host in !vm.startOrders.contains { $0.host == host.row } }.map { row(of: $0, for: vm) }
     }
 
-    func row(of host: Int, for vm: VMEntry) -> StandbyRow {
-        var row = StandbyRow(host: transaction.name(host))
+    /// The checks of the host in that row; nil if the pool has no such host.
+    func row(of host: Int, for vm: VMEntry) -> StandbyRow? {
+        hosts.first { $0.row == host }.map { row(of: $0, for: vm) }
+    }
+
+    private func row(of host: StandbyHost, for vm: VMEntry) -> StandbyRow {
+        var row = StandbyRow(host: transaction.name(host.row))
         row.ineligible = transaction.ineligibility(of: host, for: vm)?.reason
         guard row.ineligible == nil else { return row }
-        let times = transaction.input.reports[host]?.progress?.checkedAt ?? [:]
-        row.checks = zip(CheckKind.allCases, transaction.checks(of: vm, on: host, freeMiB: freeMiB[host])).map
-        {
+        let times = transaction.input.reports[host.row]?.progress?.checkedAt ?? [:]
+        let results = transaction.checks(of: vm, with: transaction.placedColocatedVMs(of: vm), on: host)
+        row.checks = zip(CheckKind.allCases, results).map {
             StandbyRow.Check($0, $1, checkedAt: times[$0.rawValue])
         }
         return row
@@ -111,14 +122,17 @@ extension HostObstacle {
 }
 
 extension ReportBuilder {
+    /// Nil without a record.
+    func makeJudge() -> ProtectionJudge? { record.map { ProtectionJudge(transaction($0)) } }
+
     /// How often each check of this host has each result, among the running VMs of other hosts.
     ///
     /// Each host counts only its own checks, so the cost does not grow with the number of hosts.
     package var ownCheckCounts: [(check: CheckKind, result: StandbyRow.Outcome, count: Int)] {
-        guard let judge = record.map({ ProtectionJudge(transaction($0)) }) else { return [] }
+        guard let judge = makeJudge() else { return [] }
         let checks = judge.transaction.record.vms.filter {
             $0.spec.priority != .unprotected && $0.startOrders.first.map { $0.host != liveset.own } == true
-        }.flatMap { judge.row(of: liveset.own, for: $0).checks }
+        }.flatMap { judge.row(of: liveset.own, for: $0)?.checks ?? [] }
         return CheckKind.allCases.flatMap { kind in
             StandbyRow.Outcome.allCases.map { result in
                 (kind, result, checks.count { $0.check == kind && $0.result == result })

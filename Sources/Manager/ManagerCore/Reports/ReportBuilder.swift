@@ -127,10 +127,11 @@ package struct ReportBuilder {
 
     package func list() -> VMListReport {
         var report = VMListReport()
-        report.conditions = vmConditions.filter(\.severity.reducesProtection).ranked
+        let judge = makeJudge()
+        report.conditions = vmConditions(judge).filter(\.severity.reducesProtection).ranked
         let risks = Dictionary(grouping: report.conditions.filter(\.leavesVMUnprotected), by: \.subject.name)
         let general = report.conditions.filter { $0.code == .hostServesStatefile }
-        if let judge = record.map({ ProtectionJudge(transaction($0)) }) {
+        if let judge {
             report.vms = judge.transaction.record.vms.map { entry in
                 var vm = vm(entry, judge.transaction)
                 addProtection(of: entry, to: &vm, judge, (risks[entry.name] ?? []) + general)

@@ -147,24 +147,26 @@ struct RecordTransaction {
 
     /// The hosts with the memory that no start order and no guest takes.
     func plannerHosts() -> [PlannerHost] {
-        input.liveset.hosts.indices.map { row in
+        var ordered: [Int: [(uuid: String, number: UInt32, memoryMiB: Int)]] = [:]
+        for vm in record.vms {
+            for order in vm.startOrders {
+                ordered[order.host, default: []].append((vm.uuid, order.number, vm.spec.memoryMiB))
+            }
+        }
+        func freeMiB(_ row: Int) -> Int {
+            guard let report = evidence.report(of: row) else { return 0 }
+            var taken: [String: Int] = [:]
+            for guest in report.running { taken[record.vm(of: guest)?.uuid ?? guest.id] = guest.memoryMiB }
+            for order in ordered[row] ?? [] where order.number == report.number && taken[order.uuid] == nil {
+                taken[order.uuid] = order.memoryMiB
+            }
+            return report.totalMiB - taken.values.reduce(0, +)
+        }
+        return input.liveset.hosts.indices.map { row in
             var host = PlannerHost(index: HostIndex(row), name: name(row), freeMiB: freeMiB(row))
             host.isInService = input.liveset.members[row] != nil && !record.isInMaintenance(row)
             return host
         }
-    }
-
-    private func freeMiB(_ row: Int) -> Int {
-        guard let report = evidence.report(of: row) else { return 0 }
-        var taken: [String: Int] = [:]
-        for guest in report.running { taken[record.vm(of: guest)?.uuid ?? guest.id] = guest.memoryMiB }
-        for vm in record.vms where taken[vm.uuid] == nil {
-            for startOrder in vm.startOrders
-            where startOrder.host == row && startOrder.number == report.number {
-                taken[vm.uuid] = vm.spec.memoryMiB
-            }
-        }
-        return report.totalMiB - taken.values.reduce(0, +)
     }
 }
 

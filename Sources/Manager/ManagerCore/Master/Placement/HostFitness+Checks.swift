@@ -84,81 +84,12 @@ extension HostFitness {
     }
 }
 
-/// Whether another host would restart a VM, and what stands in the way.
-struct ProtectionVerdict {
-    var protection: Protection
-    /// For each other host of a VM that is not protected: its first failure, or else what is unknown.
-    var results: [(host: Int, result: CheckResult)] = []
-}
-
 extension RecordTransaction {
-    /// Why `host` does not count as a standby for the VM, whatever its checks say; nil if it does.
-    func ineligibility(of host: Int, for vm: VMEntry) -> HostObstacle? {
-        let obstacle = targetObstacle(host)
-        switch obstacle {
-        // These make the checks unknown or fail them.
-        case nil, .notReportedInView, .managerSilent, .hypervisorDown: break
-        // If all hosts lack the statefile, judge the time when it is back.
-        case .storageLost where input.liveset.storageLive.isEmpty: break
-        default: return obstacle
-        }
-        // For `pool reboot`, a host is back only when it has made its first checks.
-        if record.sequence?.request.kind == .reboot, record.sequence?.outcome == nil,
-            isMakingFirstChecks(host)
-        {
-            return .firstChecks
-        }
-        return fitness.restriction(of: vm, on: host)
-    }
-
     /// Whether a member has booted within `CheckTimes.startLimit`, and still lacks a result.
     func isMakingFirstChecks(_ host: Int) -> Bool {
         guard let standby = evidence.report(of: host)?.hypervisor?.standby else {
             return !input.silent.contains(host)
         }
         return standby.hasJustBooted && standby.isPending
-    }
-
-    /// The four checks of `host` for the VM, in the order of `CheckKind`.
-    func checks(of vm: VMEntry, on host: Int, freeMiB: Int) -> [CheckResult] {
-        guard let report = evidence.report(of: host), !input.silent.contains(host) else {
-            return CheckKind.allCases.map { _ in .unknown(.notReporting) }
-        }
-        let results = fitness.checks(of: vm, on: host)
-        // The VMs that must run together need their memory on one host.
-        let colocatedVMs = placedColocatedVMs(of: vm).filter { $0.startOrders.first?.host != host }
-        let memoryMiB = colocatedVMs.reduce(vm.spec.memoryMiB) { $0 + $1.spec.memoryMiB }
-        let ofColocated = colocatedVMs.lazy.compactMap { colocated in
-            fitness.obstacle(colocated, on: host).map {
-                HostObstacle.refusesColocatedVM(vm: colocated.name, cause: $0)
-            }
-        }
-        let capacity =
-            fitness.conflict(of: vm, on: host, places) ?? ofColocated.first
-            ?? (freeMiB < memoryMiB ? .memory(freeMiB: freeMiB) : nil)
-        return [
-            results.disks, results.network,
-            report.hypervisor?.isDown == true ? .failed(.hypervisorDown) : results.start,
-            capacity.map(CheckResult.failed) ?? .passed,
-        ]
-    }
-
-    /// Judges a VM that runs on `own`; `freeMiB` is by row.
-    func protection(of vm: VMEntry, on own: Int, freeMiB: [Int]) -> ProtectionVerdict {
-        var verdict = ProtectionVerdict(protection: .atRisk)
-        for host in input.liveset.rows where host != own {
-            let result =
-                ineligibility(of: host, for: vm).map(CheckResult.failed)
-                ?? checks(of: vm, on: host, freeMiB: freeMiB[host]).reduce(.passed) { $0.and($1) }
-            switch result {
-            case .passed: return ProtectionVerdict(protection: .protected)
-            case .unknown where input.mutation.unknownCheckPasses:
-                return ProtectionVerdict(protection: .protected)
-            case .unknown: verdict.protection = .unverified
-            case .failed: break
-            }
-            verdict.results.append((host, result))
-        }
-        return verdict
     }
 }
