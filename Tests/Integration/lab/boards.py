@@ -3,7 +3,6 @@
 import json
 import shutil
 import signal
-import subprocess
 from pathlib import Path
 
 from lab import run, within
@@ -32,7 +31,9 @@ class Board:
         self.file = self.folder / "board.json"
         self.process = None
         self.behave("honest")
-        self.process = pool.spawn("ip", "netns", "exec", pool.switch, *self.command(), stdin=subprocess.DEVNULL,
+        # A real board has its own processor. In the session of pytest, it would share one turn with all cases and their commands,
+        # and answer so late that ipmitool repeats its requests (findings/slow-bmc-gets-each-command-twice.sh).
+        self.process = pool.spawn("ip", "netns", "exec", pool.switch, *self.command(), start_new_session=True,
                                   stderr=(self.folder / "errors").open("w"))
 
     def wait_until_listening(self):
