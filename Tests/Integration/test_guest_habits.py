@@ -169,7 +169,7 @@ def test_one_hung_guest_does_not_silence_libvirt(pool):
         run("kill", "-CONT", *emulators)
 
 
-def test_a_state_folder_is_made(pool):
+def test_a_state_directory_is_made(pool):
     """`vm protect` is the only step for a VM with a TPM."""
     guest = FileGuest(pool, "sealed", "<tpm model='tpm-tis'><backend type='emulator' version='2.0'/></tpm>")
     pool.virsh("lab1", "start", guest.define("lab1").name)
