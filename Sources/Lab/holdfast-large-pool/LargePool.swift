@@ -99,8 +99,8 @@ enum LargePool {
 
     /// Unless `isChecked`, no standby check has a result, so the verdict on each VM has to ask every host.
     private static func manager(isChecked: Bool) throws -> AdminRouter {
-        let (record, unchecked) = importVMs(liveset)
-        var reports = unchecked
+        let (record, imported) = importVMs(liveset)
+        var reports = imported
         var checks = HypervisorReport()
         (checks.standby.coversThrough, checks.standby.testDomain) = (record.version, .passed)
         checks.standby.isPending = false

@@ -15,12 +15,9 @@ extension EventRecord {
 
     /// Announcements about who is heard and seen.
     static func sight(_ announcement: Announcement, _ context: AnnouncementContext) -> EventRecord {
-        func record(
-            _ kind: EventKind,
-            _ level: EventLevel,
-            _ host: HostIndex,
-            _ message: String
-        ) -> EventRecord {
+        func record(_ kind: EventKind, _ level: EventLevel, _ host: HostIndex, _ message: String)
+            -> EventRecord
+        {
             EventRecord(
                 kind,
                 level,
@@ -28,8 +25,7 @@ extension EventRecord {
                 fields: context.fields(["PEER": context.name(host)])
             )
         }
-        /// The log level for the silence of `host`; silence is expected from a host that has left or was
-        /// removed.
+        /// The log level for the silence of `host`; it is expected from a host that has left or was removed.
         func silence(of host: HostIndex) -> EventLevel {
             let hasLeft = context.status?.peers[host].phase.isTombstone == true
             return hasLeft || RowNames(context.hosts).isVacant(host) ? .info : .warning
