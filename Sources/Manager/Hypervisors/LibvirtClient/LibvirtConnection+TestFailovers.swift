@@ -44,7 +44,7 @@ extension LibvirtConnection {
         return versions
     }
 
-    /// The version of libvirt's daemon. Asking for it starts no emulator.
+    /// The version of libvirt's daemon; asking for it starts no emulator.
     ///
     /// The corresponding C function is `virConnectGetLibVersion`.
     func libvirtVersion() -> [Int]? {

@@ -78,7 +78,7 @@ extension RecordTransaction {
         ]
     }
 
-    /// Judges a VM that runs on `own`. The first host whose checks have all passed ends the search.
+    /// Judges a VM that runs on `own`; the first host whose checks have all passed ends the search.
     func protection(of vm: VMEntry, on own: Int, among hosts: [StandbyHost]) -> ProtectionVerdict {
         var verdict = ProtectionVerdict(protection: .atRisk)
         let colocated = placedColocatedVMs(of: vm)
