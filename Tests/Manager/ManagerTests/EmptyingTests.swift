@@ -76,6 +76,22 @@ struct EmptyingTests {
         #expect(!lab.pool.record.isInMaintenance(1))
     }
 
+    @Test("a libvirt that pauses while it receives a VM ends the reboots only if it is still down afterwards")
+    func busyDestination() throws {
+        var lab = RunningPool(hosts: 2, ["a": (0, 100)])
+        reboot(0, &lab)
+        try #require(lab.target("a") == 1)
+        var paused = HypervisorReport()
+        paused.isDown = true
+        lab.pool.reports[1]?.hypervisor = paused
+        lab.wait(6)
+        #expect(lab.pool.record.sequence?.outcome == nil && lab.pool.record.isInMaintenance(0))
+        #expect(lab.pool.record.maintenance(of: 0)?.mayReboot == nil)
+        try failMigration(&lab)
+        lab.wait(1)
+        #expect(lab.pool.record.sequence?.outcome?.message.contains("lab1 is not rebooted: lab2") == true)
+    }
+
     @Test("a host may reboot only after it has left, and only while the other hosts are well")
     func wordForReboot() {
         var lab = RunningPool(["a": (0, 100)])

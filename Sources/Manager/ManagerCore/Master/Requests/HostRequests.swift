@@ -212,7 +212,14 @@ extension RecordTransaction {
     /// Why no host may be rebooted now; nil if the pool is whole, apart from the host whose turn it is.
     fileprivate func obstacleToReboots(besides host: Int?) -> String? {
         for row in input.liveset.rows where row != host {
-            if let reason = targetObstacle(row) { return "\(name(row)) \(reason)" }
+            guard let reason = targetObstacle(row) else { continue }
+            // A libvirt that receives a VM can pause for seconds. It is judged when that migration has ended.
+            if reason == .hypervisorDown, let host, input.liveset.members[host] != nil,
+                record.vms.contains(where: { $0.startOrders.map(\.host) == [host, row] })
+            {
+                continue
+            }
+            return "\(name(row)) \(reason)"
         }
         let down = record.vms.first { vm in
             vm.spec.priority == .restart && vm.needsStart && (host == nil || vm.release?.cause != .moved)
