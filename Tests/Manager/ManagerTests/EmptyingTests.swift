@@ -99,9 +99,11 @@ struct EmptyingTests {
         #expect(lab.pool.record.maintenance(of: 1)?.mayReboot == nil)
         lab.lose(1)
         #expect(lab.pool.record.maintenance(of: 1)?.mayReboot == true)
+        #expect(lab.pool.record.maintenance(of: 1)?.logText == "may reboot now")
         lab.pool.silent = [2]
         lab.wait(1)
         #expect(lab.pool.record.maintenance(of: 1)?.mayReboot == false)
+        #expect(lab.pool.record.maintenance(of: 1)?.logText.hasPrefix("must not begin its reboot") == true)
     }
 
     @Test("a reboot whose step has timed out does not happen later")

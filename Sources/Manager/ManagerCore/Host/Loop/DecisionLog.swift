@@ -40,11 +40,7 @@ extension LoopPart {
             if let outcome = sequence.outcome {
                 log.notice("'\(sequence.request.title)': \(outcome.message)")
             }
-        case .maintenance(let entry):
-            let deed =
-                entry.poolShutdown?.isOverdue == true
-                ? "no longer waits for the pool's VMs to stop" : "shuts down with the pool"
-            log.notice("\(name(entry.host)) \(deed)")
+        case .maintenance(let entry): log.notice("\(name(entry.host)) \(entry.logText)")
         case .mirror(let path, let mirror):
             log.info("the mirror \(path) is \(mirror.map { "\($0.stage)" } ?? "deleted")")
         case .restored: log.notice("every host has said what it runs: VMs of the backup are started now")
@@ -108,5 +104,17 @@ extension LoopPart {
         case .acting(let epoch):
             log.notice("acting as master in epoch \(epoch): restarts VMs from now on")
         }
+    }
+}
+
+extension Maintenance {
+    /// What the master has just decided about the host, to follow its name.
+    var logText: String {
+        if let poolShutdown {
+            return poolShutdown.isOverdue
+                ? "no longer waits for the pool's VMs to stop" : "shuts down with the pool"
+        }
+        guard !isOver else { return "returns to service, because its reboot is called off" }
+        return mayReboot == true ? "may reboot now" : "must not begin its reboot until the pool is well again"
     }
 }
