@@ -3,7 +3,7 @@
 
 usage: Benchmarks/outages.py [--former PROGRAMS] [--plot FILE.svg] [--restart | --throughput | --wake-up nbd|nfs] PROGRAMS      (root)
 
-The free cut grows in steps of 1 s, each tried twice, until a host is reset. The restart time is the median of three power losses.
+The free cut grows in steps of 1 s, each tried twice, until a host is reset. The restart time is the median of nine power losses.
 --restart measures only that time, five times for each of the two builds, in this build's lab.
 Holdfast's statefile is on NFS. sbd's disk is a block device, which stalls with the cable.
 --throughput needs iperf3. --plot needs matplotlib.
@@ -90,9 +90,9 @@ def restart_time(new_pool):
 def measure(number, kind, programs, profile, first_cut):
     def new_pool():
         return kind(programs, f"out{number}", profile=profile, readmits=True)
-    times = sorted(restart_time(new_pool) for _ in range(3))
-    figures = free_cut(new_pool, first_cut), times
-    print(kind.__name__, programs, profile, figures, file=sys.stderr, flush=True)
+    times = sorted(restart_time(new_pool) for _ in range(9))
+    figures = free_cut(new_pool, first_cut), (times[0], statistics.median(times), times[-1])
+    print(kind.__name__, programs, profile, figures[0], times, file=sys.stderr, flush=True)
     return figures
 
 
