@@ -1,7 +1,5 @@
 """A protected VM is defined on one host, and no other copy can do harm (docs/reference/libvirt.md)."""
 
-import time
-
 import pytest
 
 from lab import Broken, expect, run, within
@@ -56,8 +54,7 @@ def test_protect_and_release(pool):
     web.counts_on()
     pool.virsh("lab3", "start", "cold")
 
-    pool.set("protect-new-vms=true")
-    time.sleep(2)
+    pool.set("protect-new-vms=true", on="lab1")
     new = Guest(pool, "new").define("lab1")
     within(20, "the new VM is protected", lambda: new.entry["haRestartPriority"] == "restart")
     expect([vm["name"] for vm in pool.vms()] == ["new"], "no other one is")

@@ -41,8 +41,6 @@ def provide_disk_by_hook(pool):
         hook.write_text(f'#!/bin/sh\ncase "$1 $2" in "orders prepare") ln -sf {guest.disk} /run/libvirt/volume ;;\n'
                         '"orders release") rm -f /run/libvirt/volume ;; esac\n')
         hook.chmod(0o755)
-        run("kill", "-HUP", pool.pid(host, "libvirtd"))
-    time.sleep(2)
     guest.define("lab1")
     pool.virsh("lab1", "start", "orders")
     pool.refuses("lab2 does not reach /run/libvirt/volume", "vm", "protect", "orders")

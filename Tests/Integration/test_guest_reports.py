@@ -146,6 +146,7 @@ def played(request, programs, lab_id):
         pool.show("vm", "protect", *names)
         for name in {"coreos", "builder", "media"} & set(names):
             pool.show("vm", "test-failover", name)
+        # A case also passes if the pool promises nothing, so the pool gets time to copy and to check.
         time.sleep(15)
         for words in "pool check --vms", "host what-if lab1", "host maintenance on lab1 --dry-run", "vm list", "status":
             pool.show(*words.split())
