@@ -3,16 +3,17 @@
 #
 # usage: scripts/integration.sh soak|"not soak" MARKERS [OPTION OF PYTEST...]      (make integration, make soak)
 #   PART   the only part to run; default: all of them
+#   LANES  the most cases that any part runs side by side; default 16
 # Exit status: 0 a case ran, and none failed; otherwise 1.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-scratch=${SCRATCH:-.build} chosen="($1)${2:+ and ($2)}" options=("${@:3}")
+scratch=${SCRATCH:-.build} chosen="($1)${2:+ and ($2)}" options=("${@:3}") most=${LANES:-16}
 
 # The name of each part, how many of its cases run side by side, and their markers.
 if [ "$1" = soak ]; then
     parts=(
-        "labs ${LANES:-16} not (long or longest or kernel or ceph)"
-        "long-labs ${LANES:-16} long and not kernel"
+        "labs $most not (long or longest or kernel or ceph)"
+        "long-labs $most long and not kernel"
         "storms 4 longest and not kernel"
         "ceph 2 ceph"
         "kernels 1 kernel and not (long or longest or packages)"
@@ -21,7 +22,7 @@ if [ "$1" = soak ]; then
         "packages 1 kernel and packages"
     )
 else
-    parts=("kernels 4 kernel" "labs ${LANES:-16} not kernel")
+    parts=("kernels 4 kernel" "labs $most not kernel")
 fi
 if [[ -n ${PART:-} && " ${parts[*]%% *} " != *" $PART "* ]]; then
     echo "There is no part '$PART', so nothing ran. The parts are: ${parts[*]%% *}." >&2
@@ -41,7 +42,8 @@ for part in "${parts[@]}"; do
     [ "${PART:-$name}" = "$name" ] || continue
     status=0
     /usr/bin/python3 -B -m pytest Tests/Integration --verbose --programs="$scratch/release" --bundle="$scratch/xcp" \
-        --junitxml="$scratch-logs/$name.xml" -n "$lanes" --dist loadgroup -m "$chosen and ($markers)" "${options[@]}" || status=$?
+        --junitxml="$scratch-logs/$name.xml" -n $((lanes < most ? lanes : most)) \
+        --dist loadgroup -m "$chosen and ($markers)" "${options[@]}" || status=$?
     # With 5, no case was chosen.
     [ "$status" -eq 5 ] || results+=$status
 done
