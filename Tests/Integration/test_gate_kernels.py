@@ -7,11 +7,11 @@ import pytest
 from lab import Broken, expect, run, within
 from lab.boards import ADDRESS
 from lab.counting_guest import counters, make_disk
-from lab.gated_machines import LUN, STORAGE_MODULES, UNDER_QEMU, Host, make_pool, serve_lun, wait_for_gates
+from lab.gated_machines import LUN, STORAGE_MODULES, Host, make_pool, serve_lun, wait_for_gates
 from lab.machines import Bench, start_ganesha
 from lab.selection import repeats
 
-pytestmark = [pytest.mark.kernel, UNDER_QEMU, pytest.mark.pool(kind=Bench), pytest.mark.needs("tgtd", "debootstrap")]
+pytestmark = [pytest.mark.kernel, pytest.mark.qemu_pool, pytest.mark.pool(kind=Bench), pytest.mark.needs("tgtd", "debootstrap")]
 
 
 def boots_of_writers(disks, seconds):

@@ -14,7 +14,7 @@ import pytest
 from lab import expect, happens, run, within
 from lab.boards import ADDRESS
 from lab.counting_guest import LoggedGuest, emulator_of
-from lab.gated_machines import FIRST_QUEUE, SECOND_QUEUE, TARGET, UNDER_QEMU, Host, UserModeHost, make_pool, serve_lun
+from lab.gated_machines import FIRST_QUEUE, SECOND_QUEUE, TARGET, Host, UserModeHost, make_pool, serve_lun
 from lab.machines import Bench, folder_in_memory, start_ganesha
 from lab.selection import repeats
 
@@ -271,14 +271,14 @@ def watchdog_test(drill, host):
 
 
 @pytest.mark.parametrize("kernel", [pytest.param("full", id="card"), repeats("cloud", id="softdog")])
-@UNDER_QEMU
+@pytest.mark.qemu_pool
 def test_hosts_with_the_gate(pool, kernel):
     """Only the full kernel has a driver for the watchdog card i6300esb."""
     Drill(pool, 2, on_nfs(pool), kernel=kernel).play(daemon_killed, memory_exhausted, told_afterwards, watchdog_only, kernel_panic)
 
 
 @pytest.mark.soak("test_softdog, test_watchdog_that_cannot_be_stopped")
-@UNDER_QEMU
+@pytest.mark.qemu_pool
 def test_watchdog_card(pool):
     Drill(pool, 2, on_nfs(pool), kernel="full").play(daemon_stopped, cpu_starved, watchdog_test)
 

@@ -13,7 +13,7 @@ import pytest
 
 from lab import TREE, happens, run, wait_for, within
 from lab.counting_guest import define, emulator_of
-from lab.gated_machines import FIRST_QUEUE, SECOND_QUEUE, UNDER_QEMU
+from lab.gated_machines import FIRST_QUEUE, SECOND_QUEUE
 from lab.linux import unpack
 from lab.machines import Bench
 from lab.mirrors import DatabaseGuest, EquippedPair, PackagedPair, Pair, WireGuardPair, boot, page_commands
@@ -817,7 +817,7 @@ def test_a_database_loses_no_commit_in_ten_power_losses(pool):
         boot(victim)
 
 
-@UNDER_QEMU
+@pytest.mark.qemu_pool
 @pytest.mark.soak
 def test_a_mirror_over_wireguard(pool):
     play(WireGuardPair(pool), link_moves_into_wireguard)

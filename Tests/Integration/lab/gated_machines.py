@@ -20,9 +20,7 @@ from lab.debian import host_system, install_holdfast, overlay
 from lab.linux import linux_kernel, make_initrd, unpack
 from lab.machines import SHELL, Machine, UserModeMachine
 
-# Such hosts fill a processor each. Beside two other pairs, a guest's start took 130 s. So their cases run one at a time.
-UNDER_QEMU = pytest.mark.xdist_group("qemu")
-# The other long cases form two queues of equal length. Otherwise the two longest can land in one, while a processor is idle.
+# The long cases on user-mode Linux form two queues of equal length. Otherwise the two longest can land in one, while a processor is idle.
 FIRST_QUEUE, SECOND_QUEUE = pytest.mark.xdist_group("first"), pytest.mark.xdist_group("second")
 TARGET = "iqn.2026-01.invalid:disk"
 LUN = "/dev/disk/by-id/scsi-lun"
