@@ -200,7 +200,13 @@ def test_definitions(pool):
     warns("volume none/a", FileGuest(pool, "volume", "<disk type='volume'><source pool='none' volume='a'/><target dev='vdc'/></disk>"))
     huge = FileGuest(pool, "huge", memory=1 << 20)
     huge.xml = huge.xml.replace("<vcpu>", "<memoryBacking><hugepages/></memoryBacking><vcpu>")
-    warns("free huge pages", huge)
+    text = huge.enter("lab3")
+    # The VM's own check comes first, and the host's periodic count of its pages then takes its place.
+    for host in pool.hosts:
+        lacks = rf"{host} has too few huge pages (free|of 2 MiB): \d+ MiB, and 1048576 MiB are needed"
+        expect(re.search(lacks, text), f"'{lacks}' in: {text}")
+    counted = re.compile(r"too few huge pages of 2 MiB: \d+ MiB, and 1048576 MiB are needed")
+    within(30, "the count has its unit", lambda: counted.search(pool.holdfast("pool", "check", check=False).stdout))
     card = "<interface type='hostdev'><source><address type='pci' bus='9' slot='0' function='1'/></source></interface>"
     warns("cannot migrate: it has a passed-through device", FileGuest(pool, "sr-iov", card))
     FileGuest(pool, "directory", f"<filesystem><source dir='{pool.shared}'/><target dir='x'/></filesystem>").start("lab2")

@@ -299,7 +299,9 @@ extension HostObstacle {
         case .availableMemory(let free, let needed):
             ("available-memory", "has only \(free) MiB that are really free, and the VM needs \(needed)")
         case .hugePages(let free, let needed):
-            ("huge-pages", "has \(free) MiB in free huge pages, \(needed) are needed")
+            ("huge-pages", "has too few huge pages free: \(free) MiB, and \(needed) MiB are needed")
+        case .resource(let resource, let count, let needed) where resource.hasPrefix("huge pages"):
+            ("resource", "has too few \(resource): \(count) MiB, and \(needed) MiB are needed")
         case .resource(let resource, let count, let needed):
             ("resource", "has too few \(resource): \(count), and \(needed) are needed")
         case .resourceTaken(let resource, let vm, let isCounted):
