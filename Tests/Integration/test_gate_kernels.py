@@ -11,7 +11,7 @@ from lab.gated_machines import LUN, STORAGE_MODULES, Host, make_pool, serve_lun,
 from lab.machines import Bench, start_ganesha
 from lab.selection import repeats
 
-pytestmark = [pytest.mark.kernel, pytest.mark.qemu_pool, pytest.mark.pool(kind=Bench), pytest.mark.needs("tgtd", "debootstrap")]
+pytestmark = [pytest.mark.kernel, pytest.mark.alone, pytest.mark.pool(kind=Bench), pytest.mark.needs("tgtd", "debootstrap")]
 
 
 def boots_of_writers(disks, seconds):

@@ -271,14 +271,14 @@ def watchdog_test(drill, host):
 
 
 @pytest.mark.parametrize("kernel", [pytest.param("full", id="card"), repeats("cloud", id="softdog")])
-@pytest.mark.qemu_pool
+@pytest.mark.alone
 def test_hosts_with_the_gate(pool, kernel):
     """Only the full kernel has a driver for the watchdog card i6300esb."""
     Drill(pool, 2, on_nfs(pool), kernel=kernel).play(daemon_killed, memory_exhausted, told_afterwards, watchdog_only, kernel_panic)
 
 
 @pytest.mark.soak("test_softdog, test_watchdog_that_cannot_be_stopped")
-@pytest.mark.qemu_pool
+@pytest.mark.alone
 def test_watchdog_card(pool):
     Drill(pool, 2, on_nfs(pool), kernel="full").play(daemon_stopped, cpu_starved, watchdog_test)
 

@@ -636,8 +636,9 @@ def test_the_page_and_single_faults(pool):
     play(Pair(pool), *SINGLE)
 
 
-@FIRST_QUEUE
+@pytest.mark.alone
 def test_partial_failures(pool):
+    """A timed stall includes QEMU's start. Beside two other pairs on two cores, that alone takes 20 s and more."""
     play(Pair(pool), *PARTIAL, secondarys_disk_is_slow, start_by_hand_waits_for_a_slow_mirror)
 
 
@@ -817,7 +818,7 @@ def test_a_database_loses_no_commit_in_ten_power_losses(pool):
         boot(victim)
 
 
-@pytest.mark.qemu_pool
+@pytest.mark.alone
 @pytest.mark.soak
 def test_a_mirror_over_wireguard(pool):
     play(WireGuardPair(pool), link_moves_into_wireguard)

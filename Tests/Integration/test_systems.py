@@ -251,6 +251,7 @@ def test_a_rolling_upgrade_of_qemu(new_site, steps):
 
 
 @pytest.mark.kernel
+@pytest.mark.alone
 def test_selinux_enforcing(new_pool, software, steps):
     """The quick start, a migration and a UEFI guest's failover cause no kind of denial that plain libvirt does not cause."""
     def denials(host):
