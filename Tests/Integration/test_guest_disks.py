@@ -184,7 +184,8 @@ def test_local_disks(pool):
 
 
 @pytest.mark.pool(shared=True)
-def test_managed_save(pool):
+@pytest.mark.parametrize("is_watched", [True, False], ids=["watched", "unwatched"])
+def test_managed_save(pool, is_watched):
     """The pool does not boot a VM whose memory libvirt has saved: a later `virsh start` would damage its disk."""
     guest = FileGuest(pool, "saved")
     pool.virsh("lab2", "define", "/dev/stdin", input=guest.xml)
@@ -192,7 +193,14 @@ def test_managed_save(pool):
     pool.protect(guest)
     guest.wait_until_running()
     guest.counts_on()
+    if not is_watched:
+        pool.hide_libvirt("lab2")
+        pool.stop_manager("lab2")
     guest.virsh("managedsave")
+    if not is_watched:
+        # A manager that has not looked for 3 s does not vouch for the disks.
+        time.sleep(4)
+        pool.heal()
     within(30, "it is off", lambda: guest.entry["state"] == "off")
     guest.ask("start", "--no-wait")
     guest.says("has a managed save image on lab2")

@@ -299,9 +299,12 @@ final class StartGuard: LoopPart {
             guard homes.isSettled(vm) else {
                 return .wait("'\(vm.name)' is being defined on this host; try again")
             }
-            if vm.storage.history?.unwatched != nil, vm.release?.host != own {
+            // Only the last host knows the disks. After `vm start`, only saved memory still names it.
+            if vm.storage.history?.unwatched != nil, vm.release?.host != own,
+                transaction.hostWithSavedMemory(of: vm) != own
+            {
                 return .refuse(
-                    "the last host of '\(vm.name)' has failed, so its disks must be checked;"
+                    "the pool did not see how '\(vm.name)' ended, so its disks must be checked;"
                         + " start it with 'holdfast vm start'"
                 )
             }
