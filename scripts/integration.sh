@@ -12,11 +12,11 @@ scratch=${SCRATCH:-.build} chosen="($1)${2:+ and ($2)}" options=("${@:3}") most=
 # The name of each part, how many of its cases run side by side, and their markers.
 if [ "$1" = soak ]; then
     parts=(
-        "labs $most not (long or longest or kernel or ceph)"
+        "labs $most not (long or longest or kernel or ceph or alone)"
         "long-labs $most long and not kernel"
         "storms 4 longest and not kernel"
         "ceph 2 ceph"
-        "kernels 1 kernel and not (long or longest or packages)"
+        "kernels 1 (kernel or alone) and not (long or longest or packages)"
         "mirrors 2 kernel and long"
         "mirror-storm 1 kernel and longest"
         "packages 1 kernel and packages"

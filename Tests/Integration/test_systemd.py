@@ -133,7 +133,7 @@ def a_crash_keeps_the_member_and_starts_by_hand_are_no_crashes(lab1):
 
 
 @pytest.mark.soak
-@pytest.mark.long
+@pytest.mark.alone
 def test_thirty_upgrades_on_a_starved_host_with_a_stalled_disk(site, programs, request):
     def state():
         return [(host.status()["incarnation"]["number"], vm(host, number)) for number, host in enumerate(site.hosts, 1)]
