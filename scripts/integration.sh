@@ -16,7 +16,7 @@ if [ "$1" = soak ]; then
         "long-labs $most long and not kernel"
         "storms 4 longest and not kernel"
         "ceph 2 ceph"
-        "kernels 1 (kernel or alone) and not (long or longest or packages)"
+        "kernels 1 (kernel and not (long or longest or packages)) or (alone and not kernel)"
         "mirrors 2 kernel and long"
         "mirror-storm 1 kernel and longest"
         "packages 1 kernel and packages"
