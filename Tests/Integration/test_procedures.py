@@ -325,7 +325,8 @@ def test_from_one_host_to_a_pool(pool):
     web.counts_on()
 
 
-@pytest.mark.parametrize("loses_power", [False, repeats(True)], ids=["plainly", "with-a-power-loss"])
+@pytest.mark.parametrize("loses_power", [False, repeats(True), repeats("configured")],
+                         ids=["plainly", "with-a-power-loss", "with-a-power-loss-once-configured"])
 @pytest.mark.parametrize("section", MAKING, ids=short)
 def test_making_a_pool(new_pool, section, loses_power):
     """The host on which a step runs loses power. Its operator types the command again."""
@@ -348,7 +349,10 @@ def test_making_a_pool(new_pool, section, loses_power):
             within(60, "the VMs are off", lambda: not pool.guests())
         job = pool.begin(words())
         if step is fatal:
-            time.sleep(chance.uniform(0, 2))
+            if loses_power == "configured":
+                within(60, "the host is configured", pool.configuration(host).exists, every=0.01)
+            else:
+                time.sleep(chance.uniform(0, 2))
             print(f"{host} loses power")
             job.kill()
             pool.power_off(host)
@@ -357,6 +361,9 @@ def test_making_a_pool(new_pool, section, loses_power):
             force = ["--force"] * ("pool create" in command and not pool.configuration(host).exists())
             # The step may be done already, so a refusal is no failure.
             any(time.sleep(20) or succeeds(pool.begin([*words(), *force])) for _ in range(3))
+            # The pool may exist, and not be enabled yet. The manual then asks for what `status` says.
+            if "pool create" in command and "holdfast pool ha-enable" in pool.holdfast("status", on=host, check=False).stdout:
+                pool.holdfast("pool", "ha-enable", on=host)
         else:
             expect(succeeds(job), f"'{command}' succeeds")
     pool.hosts = sorted({host for _, host, _ in steps})
