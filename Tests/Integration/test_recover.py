@@ -6,7 +6,7 @@ import pytest
 
 from lab import expect, run, within
 from lab.guest import FileGuest
-from lab.recovering import RecoveringPool
+from lab.recovering import PausedRecovery, RecoveringPool
 from lab.selection import repeats
 
 pytestmark = pytest.mark.pool(kind=RecoveringPool, vms=2)
@@ -197,10 +197,43 @@ def test_a_recovery_on_a_removed_host_leaves_one_pool(pool):
 def test_two_commands_at_once(pool):
     before = pool.guests()
     pool.wipe_statefile()
-    jobs = [pool.begin(pool.recover_command(place=f"{pool.root}/disks/of-{host}", on=host)) for host in ("lab1", "lab2")]
+    places = {host: f"{pool.root}/disks/of-{host}" for host in ("lab1", "lab2")}
+    jobs = [pool.begin(pool.recover_command(place=place, on=host)) for host, place in places.items()]
     print(*(job.communicate(timeout=300)[0] for job in jobs))
     if all(job.returncode for job in jobs):
         within(200, "a third command succeeds", lambda: any(not pool.recover(on=host, check=False).returncode for host in pool.hosts))
+    pool.expect_recovered()
+    pool.expect_untouched(before)
+    for job, place in zip(jobs, places.values()):
+        assert job.returncode or pool.status("lab3")["statefile"]["path"] == place, "only the command whose statefile is in use succeeds"
+
+
+def test_an_overtaken_command_reports_no_success(pool):
+    """Its success would tell the operator to configure a statefile that the pool does not use."""
+    pool.wipe_statefile()
+    slow = PausedRecovery(pool, before="the new statefile is formatted", place=pool.make_unused_place())
+    pool.recover(on="lab2")
+    slow.resume()
+    status, errors = slow.result()
+    assert status and "another command has given the pool a new statefile" in errors, errors
+    pool.expect_recovered()
+
+
+def test_a_late_command_keeps_no_host_out(pool):
+    """The late command's order reaches lab1, which has not found the other's statefile yet. lab1 follows its peers all the same."""
+    before = pool.guests()
+    pool.wipe_statefile()
+    late = PausedRecovery(pool, before="the hosts abandon", place=pool.make_unused_place())
+    early = PausedRecovery(pool, before="the new statefile is formatted", on="lab3")
+    pool.fault("cut-storage", "lab1", "--error")
+    early.resume()
+    within(60, "lab2 has the new statefile", lambda: pool.status("lab2")["statefile"]["isLive"])
+    late.resume()
+    status, errors = late.result()
+    within(30, "lab1 has obeyed the late command", lambda: "/unused" in pool.log("lab1"))
+    pool.heal()
+    assert status and "another command has given the pool a new statefile" in errors, errors
+    assert early.result()[0] == 0
     pool.expect_recovered()
     pool.expect_untouched(before)
 

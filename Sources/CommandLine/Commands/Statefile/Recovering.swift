@@ -25,8 +25,19 @@ struct Recovering: ~Copyable {
     private var plan: StatefilePlan
     private let clock = BootClock()
 
-    /// The `PoolRecovery.count` that this recovery leads to.
-    var count: Int { order.count }
+    /// Whether `recovery`, from a host's configuration, is this one; throws if another command has won.
+    @discardableResult
+    func isOwn(_ recovery: PoolRecovery?) throws(CommandFailure) -> Bool {
+        guard let recovery, recovery.count >= order.count else { return false }
+        guard recovery.attempt == order.attempt else {
+            throw CommandFailure(
+                .refused,
+                "another command has given the pool a new statefile meanwhile, so this one has no effect."
+                    + " 'holdfast status' shows which statefile the hosts use"
+            )
+        }
+        return true
+    }
 
     /// Checks the names of the hosts that are `off`; nothing is sent.
     init(_ settings: DaemonSettings, to target: StatefileSource, off names: [String], isMove: Bool)
@@ -88,6 +99,8 @@ struct Recovering: ~Copyable {
         while true {
             call.ask(.order(order))
             answers = call.answers
+            // The survey has its own refusal for a host with a newer configuration.
+            for answer in answers.values where step != .survey { try isOwn(answer.recovery) }
             let missing = pool.hosts.map(\.row).filter { row in
                 !off.contains(row)
                     && (answers[row]?.attempt != attempt || answers[row]?.done.map { $0 >= step } != true)
@@ -110,8 +123,8 @@ struct Recovering: ~Copyable {
             answers[row]?.obstacle =
                 hasAccepted
                 ? "it gets no answer from \(target)"
-                : "it does not accept this host's order; if it was off when this host joined, run the command on a"
-                    + " host that it knows"
+                : "it does not accept this host's order (wait for any other such command; if it was off when this"
+                    + " host joined, run the command on a host that it knows)"
         }
         guard let refusal = RecoveryRule.refusal(answers, off: off, pool, isMove: isMove) else { return }
         throw CommandFailure(.refused, "nothing was changed: \(refusal.text)")

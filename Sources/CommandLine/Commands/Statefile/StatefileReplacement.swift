@@ -63,7 +63,7 @@ struct StatefileReplacement: ParsableArguments {
         report("the new statefile is formatted")
         try recovery.format(by: by)
         report("the hosts follow, and switch high availability on")
-        try waitUntilRecovered(connection, settings, recovery.count)
+        try waitUntilRecovered(connection, settings, recovery)
         let isNamed = settings.statefile.configured == "\(target)"
         let message = isMove ? "the pool has moved to \(target)" : "the pool is recovered on \(target)"
         try show(message, target, isNamed ? nil : settings.file)
@@ -88,9 +88,11 @@ struct StatefileReplacement: ParsableArguments {
     }
 
     /// Waits until the pool is armed, and a master has taken the hosts' copies of the record over.
-    private func waitUntilRecovered(_ connection: Connection, _ settings: DaemonSettings, _ count: Int)
-        throws(CommandFailure)
-    {
+    private func waitUntilRecovered(
+        _ connection: Connection,
+        _ settings: DaemonSettings,
+        _ own: borrowing Recovering
+    ) throws(CommandFailure) {
         let clock = BootClock()
         let deadline = clock.now() + .seconds(120) + settings.timing.derived.certainlyDead
         var obstacle = "this host's daemon has not followed"
@@ -103,7 +105,7 @@ struct StatefileReplacement: ParsableArguments {
                 ?? "the pool is \(status.poolState.rawValue)"
             guard
                 let recovery = (try? connection.ask(.daemon, ConfigurationCommand()))?.configuration.recovery,
-                recovery.count >= count, !recovery.isOpen
+                !recovery.isOpen, try own.isOwn(recovery)
             else { continue }
             obstacle = "the master waits for the managers' copies of the pool record"
             if (try? connection.ask(.manager, ManagerStatusCommand()))?.record.epoch ?? 0 >= status.epoch {

@@ -25,6 +25,8 @@ final class RecoveryService: Sendable {
         /// The newest order, and the result of its probe: nil while that runs, empty after a success.
         var order: RecoveryOrder?
         var probe: String?
+        /// When a command last sent or repeated an order.
+        var orderedAt = MonotonicInstant.distantPast
         /// Since when the probe waits for a system call on the former statefile.
         var hangsSince: MonotonicInstant?
         var askedAt = MonotonicInstant.distantPast
@@ -34,9 +36,17 @@ final class RecoveryService: Sendable {
         var unconfirmed: RecoveryOrder?
         var hasLoggedUnconfirmed = false
 
-        /// Whether a command has told this host to abandon its statefile.
-        var obeysCommand: Bool { order.map { $0.attempt != 0 && $0.step != .survey } ?? false }
+        /// Whether a command that may still run has told this host to abandon its statefile.
+        var obeysCommand: Bool {
+            guard let order, order.attempt != 0, order.step != .survey else { return false }
+            return BootClock().now() < orderedAt + RecoveryService.commandSilence
+        }
     }
+
+    /// How long after a command's last order a host ignores its peers' recoveries.
+    ///
+    /// The command may have lost to another one. Safety does not depend on the wait: a restart ends it too.
+    private static let commandSilence = TimeSpan.seconds(10)
 
     /// How often a recovered host tells the hosts that it was recovered without ([RECOVER-4]).
     static let noticeInterval = TimeSpan.milliseconds(400)
@@ -175,6 +185,7 @@ final class RecoveryService: Sendable {
 
     private func accept(_ order: RecoveryOrder) {
         let isNew = state.withLock { state in
+            state.orderedAt = BootClock().now()
             guard let known = state.order, known.attempt == order.attempt else {
                 state.order = order
                 state.probe = nil
