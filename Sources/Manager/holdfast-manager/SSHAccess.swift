@@ -46,7 +46,8 @@ struct SSHAccess {
                 )
                 let line = run?.output.prefix { !$0.isNewline } ?? "it cannot be started"
                 if line.hasPrefix("ssh-ed25519 ") { return SSHKeys(client: String(line), server: server) }
-                reason = "repair ssh-keygen, which cannot make \(file) (\(line))"
+                let cause = run != nil && run?.ending == nil ? "it did not end within 5 s" : line
+                reason = "repair ssh-keygen, which cannot make \(file) (\(cause))"
             }
         }
         log.warning("no VM can migrate to or from this host: \(reason), and restart holdfast-manager")

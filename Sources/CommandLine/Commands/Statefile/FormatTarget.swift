@@ -67,7 +67,8 @@ struct FormatTarget {
                     .notWritten,
                     "\(path) is the statefile of a running pool; nothing was written. To add this host to that pool,"
                         + " run 'holdfast pool tokens new' on one of its hosts, and then here the 'holdfast pool join'"
-                        + " command that it prints. Otherwise name another place"
+                        + " command that it prints. If this host is in that pool, see 'holdfast status'. Otherwise"
+                        + " name another place"
                 )
             }
             try confirmation.ask("\(path) is \(name). Its liveset, VMs and history will be gone.")

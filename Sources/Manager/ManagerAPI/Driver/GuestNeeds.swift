@@ -57,7 +57,14 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
 
     /// The name of huge pages in `counted`, where their amount is in MiB; a size of 0 stands for 2 MiB.
     package static func hugePages(sizeMiB: Int) -> String {
-        "huge pages of \(sizeMiB == 0 ? 2 : sizeMiB) MiB"
+        "\(hugePagesPrefix) \(sizeMiB == 0 ? 2 : sizeMiB) MiB"
+    }
+
+    private static let hugePagesPrefix = "huge pages of"
+
+    /// An amount of a resource in `counted`, with its unit if it has one.
+    package static func amount(_ count: Int, of resource: String) -> String {
+        resource.hasPrefix(hugePagesPrefix) ? "\(count) MiB" : "\(count)"
     }
 
     /// The name under which a network's cards are counted, if each card serves only one VM.

@@ -300,10 +300,12 @@ extension HostObstacle {
             ("available-memory", "has only \(free) MiB that are really free, and the VM needs \(needed)")
         case .hugePages(let free, let needed):
             ("huge-pages", "has too few huge pages free: \(free) MiB, and \(needed) MiB are needed")
-        case .resource(let resource, let count, let needed) where resource.hasPrefix("huge pages"):
-            ("resource", "has too few \(resource): \(count) MiB, and \(needed) MiB are needed")
         case .resource(let resource, let count, let needed):
-            ("resource", "has too few \(resource): \(count), and \(needed) are needed")
+            (
+                "resource",
+                "has too few \(resource): \(GuestNeeds.amount(count, of: resource)), and"
+                    + " \(GuestNeeds.amount(needed, of: resource)) are needed"
+            )
         case .resourceTaken(let resource, let vm, let isCounted):
             ("resource-taken", "has given \(isCounted ? "its " : "")\(resource) to \(vm)")
         case .keptApart(let vm, let rule, let isRack):
