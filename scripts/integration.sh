@@ -22,7 +22,7 @@ if [ "$1" = soak ]; then
         "packages 1 kernel and packages"
     )
 else
-    parts=("alone 1 alone" "kernels 4 kernel and not alone" "labs $most not kernel")
+    parts=("alone 1 alone" "kernels 4 kernel and not alone" "labs $most not (kernel or alone)")
 fi
 if [[ -n ${PART:-} && " ${parts[*]%% *} " != *" $PART "* ]]; then
     echo "There is no part '$PART', so nothing ran. The parts are: ${parts[*]%% *}." >&2

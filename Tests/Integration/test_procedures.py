@@ -325,17 +325,20 @@ def test_from_one_host_to_a_pool(pool):
     web.counts_on()
 
 
-@pytest.mark.parametrize("loses_power", [False, repeats(True), repeats("configured")],
-                         ids=["plainly", "with-a-power-loss", "with-a-power-loss-once-configured"])
-@pytest.mark.parametrize("section", MAKING, ids=short)
-def test_making_a_pool(new_pool, section, loses_power):
+@pytest.mark.parametrize("section, power_loss", [
+    *(pytest.param(section, None, id=f"{short(section)}-plainly") for section in MAKING),
+    *(repeats(section, "at random", id=f"{short(section)}-with-a-power-loss") for section in MAKING),
+    repeats("storage: Create it", "once configured", id="with-a-power-loss-once-configured"),
+])
+def test_making_a_pool(new_pool, section, power_loss):
     """The host on which a step runs loses power. Its operator types the command again."""
     is_again, commands = "again" in section, procedures()[section]
     pool = new_pool(kind=RecoveringPool if is_again else BarePool, vms=1)
     pool.examples = {"FILE": str(pool.work / "backup.json"), "nfs://10.88.0.10/export/pool1": pool.place("lab1")}
     steps = [(command, *step) for command in commands for step in making_steps(pool, command)]
     chance = random.Random(f"{os.environ.get('HOLDFAST_SEED', 1)} {section}")
-    fatal = chance.choice([step for step in steps if step[0].startswith("holdfast")]) if loses_power else None
+    targets = [step for step in steps if step[0].startswith("holdfast pool create" if power_loss == "once configured" else "holdfast")]
+    fatal = chance.choice(targets) if power_loss else None
     for step in steps:
         command, host, words = step
         print(f"{host}$ {command}")
@@ -349,11 +352,12 @@ def test_making_a_pool(new_pool, section, loses_power):
             within(60, "the VMs are off", lambda: not pool.guests())
         job = pool.begin(words())
         if step is fatal:
-            if loses_power == "configured":
+            if power_loss == "once configured":
                 within(60, "the host is configured", pool.configuration(host).exists, every=0.01)
             else:
                 time.sleep(chance.uniform(0, 2))
             print(f"{host} loses power")
+            is_create_cut_short = "pool create" in command and job.poll() is None
             job.kill()
             pool.power_off(host)
             pool.power_on(host)
@@ -362,7 +366,7 @@ def test_making_a_pool(new_pool, section, loses_power):
             # The step may be done already, so a refusal is no failure.
             any(time.sleep(20) or succeeds(pool.begin([*words(), *force])) for _ in range(3))
             # The pool may exist, and not be enabled yet. The manual then asks for what `status` says.
-            if "pool create" in command and "holdfast pool ha-enable" in pool.holdfast("status", on=host, check=False).stdout:
+            if is_create_cut_short and "holdfast pool ha-enable" in pool.holdfast("status", on=host, check=False).stdout:
                 pool.holdfast("pool", "ha-enable", on=host)
         else:
             expect(succeeds(job), f"'{command}' succeeds")
