@@ -113,7 +113,8 @@ def test_firmware(pool):
     with variables().open("r+b") as file:
         file.seek(0x40800)
         file.write(b"BOOT-ENTRY")
-    within(30, "the change is carried", lambda: b"BOOT-ENTRY" in (pool.shared / f"state/{guest.uuid}.nvram").read_bytes())
+    # Read below the mount, because bindfs hides a file that is being replaced (findings/bindfs-rename-hides-the-target.sh).
+    within(30, "the change is carried", lambda: b"BOOT-ENTRY" in (pool.work / f"disks/state/{guest.uuid}.nvram").read_bytes())
     guest.fail_over()
     if b"BOOT-ENTRY" not in variables().read_bytes() or endorsement(tpm()) != identity:
         raise Broken("the VM came back with other UEFI variables or another TPM")
@@ -131,7 +132,7 @@ def test_shared_tpm(pool):
     for host in pool.hosts:
         pool.inside(host, "mount", "--mkdir", "--bind", pool.shared / "swtpm", "/var/lib/libvirt/swtpm")
     guest = Guest(pool, "tpm", "<tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>").start("lab3")
-    state = pool.shared / f"swtpm/{guest.uuid}/tpm2/tpm2-00.permall"
+    state = pool.work / f"disks/swtpm/{guest.uuid}/tpm2/tpm2-00.permall"
     identity = endorsement(state.read_bytes())
     guest.counts_on()
     within(40, "every host has the state", lambda: "does not have" not in pool.holdfast("pool", "check", "--vms", check=False).stdout)
