@@ -36,6 +36,7 @@ struct SSHAccess {
     private static func keys(_ file: String, _ log: Logger) -> SSHKeys? {
         var reason = "install openssh-server, which makes \(SSHKeys.serverKeyFile)"
         if let server = SmallFile.firstLine(of: SSHKeys.serverKeyFile) {
+            var causes: [String] = []
             // A power loss can leave a new key empty. The answer "y" replaces it.
             for words in [["-y"], ["-q", "-t", "ed25519", "-N", "", "-C", ""], ["-y"]] {
                 let run = try? ProgramRun(
@@ -44,14 +45,18 @@ struct SSHAccess {
                     input: "y\n",
                     deadline: BootClock().now() + .seconds(5)
                 )
-                let line = run?.output.prefix { !$0.isNewline } ?? "it cannot be started"
-                if line.hasPrefix("ssh-ed25519 ") { return SSHKeys(client: String(line), server: server) }
-                let cause = run != nil && run?.ending == nil ? "it did not end within 5 s" : line
-                reason = "repair ssh-keygen, which cannot make \(file) (\(cause))"
+                let line = run.map(firstLine) ?? "it cannot be started"
+                if line.hasPrefix("ssh-ed25519 ") { return SSHKeys(client: line, server: server) }
+                if !line.isEmpty, !causes.contains(line) { causes.append(line) }
             }
+            reason = "repair ssh-keygen, which cannot make \(file) (\(causes.joined(separator: "; ")))"
         }
         log.warning("no VM can migrate to or from this host: \(reason), and restart holdfast-manager")
         return nil
+    }
+
+    private static func firstLine(of run: ProgramRun) -> String {
+        run.ending == nil ? "it did not end within 5 s" : String(run.output.prefix { !$0.isNewline })
     }
 
     /// Trusts exactly the hosts of the pool; nothing changes before their reports have been read.
