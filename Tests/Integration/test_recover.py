@@ -219,6 +219,17 @@ def test_an_overtaken_command_reports_no_success(pool):
     pool.expect_recovered()
 
 
+def test_an_overtaken_command_leaves_the_new_statefile_alone(pool):
+    """Its --wipe is for what it has inspected, not for the statefile on which the pool runs by now."""
+    pool.wipe_statefile()
+    slow = PausedRecovery(pool, "--wipe", before="the new statefile is formatted", place=pool.first)
+    pool.recover("--wipe", place=pool.first, on="lab2")
+    slow.resume()
+    status, errors = slow.result()
+    assert status and "meanwhile; nothing was written" in errors and "cannot fail over" not in errors, errors
+    pool.expect_recovered()
+
+
 def test_a_late_command_keeps_no_host_out(pool):
     """The late command's order reaches lab1, which has not found the other's statefile yet. lab1 follows its peers all the same."""
     before = pool.guests()

@@ -1,5 +1,5 @@
 public import ByteFormat
-import PoolModel
+public import PoolModel
 
 /// What a device or file holds, determined from its first bytes without a key.
 public enum StatefileContent: Equatable, Sendable {
@@ -15,6 +15,14 @@ public enum StatefileContent: Equatable, Sendable {
     case newerFormat
     /// Other data that must not be touched, such as a filesystem, a partition table or a disk image.
     case foreign
+
+    /// The generation that the header names; nil unless there is a readable header.
+    public var generation: PoolGeneration? {
+        switch self {
+        case .ready(let header), .unfinishedFormat(let header): header.generation
+        case .empty, .damaged, .newerFormat, .foreign: nil
+        }
+    }
 }
 
 /// Identifies what a device holds before anything is written to it.

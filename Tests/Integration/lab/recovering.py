@@ -12,10 +12,10 @@ class PausedRecovery:
     """A `pool recover` that waits before one of its steps, because the pipe for its output holds only one line."""
     STEPS = "the hosts abandon", "the new statefile is formatted"
 
-    def __init__(self, pool, before, **options):
+    def __init__(self, pool, *words, before, **options):
         self.output, end = os.pipe2(os.O_DIRECT | os.O_CLOEXEC)
         fcntl.fcntl(end, fcntl.F_SETPIPE_SZ, 1)
-        self.job = pool.spawn(*pool.recover_command(**options), stdout=end, stderr=subprocess.PIPE, text=True)
+        self.job = pool.spawn(*pool.recover_command(*words, **options), stdout=end, stderr=subprocess.PIPE, text=True)
         os.close(end)
         for _ in range(self.STEPS.index(before)):
             assert os.read(self.output, 4096).startswith(b"every host is asked")

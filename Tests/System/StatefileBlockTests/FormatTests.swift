@@ -23,6 +23,20 @@ import Testing
         #expect(first.generation != second.generation)
     }
 
+    @Test func overwritesOnlyTheStatefileThatWasInspected() throws {
+        let (former, header) = (try bench.format(), try bench.format { $0.plan.mayDestroyContent = true })
+        func format(after content: StatefileContent) throws {
+            try bench.format { ($0.plan.mayDestroyContent, $0.plan.inspectedContent) = (true, content) }
+        }
+        for content in [StatefileContent.empty, .foreign, .ready(former), .unfinishedFormat(former)] {
+            #expect(throws: StatefileError.formattedMeanwhile(path: bench.path)) {
+                try format(after: content)
+            }
+            #expect(try bench.readHeader() == header)
+        }
+        try format(after: .ready(header))
+    }
+
     @Test func refusesWhatIsAStatefileAlready() throws {
         try bench.format()
         let error = #expect(throws: StatefileError.self) { try bench.format() }

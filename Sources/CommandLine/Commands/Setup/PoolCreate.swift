@@ -156,7 +156,7 @@ struct PoolCreate: ParsableCommand {
         var plan = StatefilePlan(hostNames: [""], timing: pool.settings.choice)
         plan.hasConfiguration = true
         plan.poolCopyLimit = record.bytes ?? plan.poolCopyLimit
-        plan.mayDestroyContent = try mayOverwrite(source, target, &authenticator)
+        try inspect(source, target, for: &plan, &authenticator)
         let size = try target.sizeOfNewFile(source, plan).map { _ in PoolCreate.newFileBytes }
         var device = try source.device(for: StatefileUse(.exclusive, .tool, createByteCount: size))
         _ = try device.open(until: ToolTimeouts.deadline)
@@ -182,16 +182,17 @@ struct PoolCreate: ParsableCommand {
     }
 
     /// An existing statefile is replaced only with --force, because --yes alone could destroy a stopped pool.
-    private func mayOverwrite(
+    private func inspect(
         _ source: StatefileSource,
         _ target: FormatTarget,
+        for plan: inout StatefilePlan,
         _ authenticator: inout HMACAuthenticator
-    ) throws -> Bool {
+    ) throws {
         var target = target
         // Skip the question without --force or --wipe, because an occupied statefile is then refused anyway.
         if !host.force, !wipe { target.confirmation.yes = true }
-        let isOccupied = try target.mayDestroyContent(source, authenticator: &authenticator)
-        guard !isOccupied || host.force || wipe else {
+        try target.inspect(source, for: &plan, authenticator: &authenticator)
+        guard !plan.mayDestroyContent || host.force || wipe else {
             throw CommandFailure(
                 .notWritten,
                 "\(source) already holds a statefile; nothing was written. To add this host to that pool, run"
@@ -200,6 +201,5 @@ struct PoolCreate: ParsableCommand {
                     + " a pool whose statefile is damaged or restored, run 'holdfast pool recover'"
             )
         }
-        return isOccupied
     }
 }

@@ -38,25 +38,30 @@ struct FormatTarget {
     }
 
     /// Inspects the existing content, asks for confirmation if needed, and refuses to destroy unknown data.
-    func mayDestroyContent(
+    ///
+    /// `plan` then says what was found, and whether it may be destroyed.
+    func inspect(
         _ source: StatefileSource,
+        for plan: inout StatefilePlan,
         authenticator: inout some MessageAuthenticator & ~Copyable
-    ) throws -> Bool {
+    ) throws {
         if let obstacle = source.cephObstacle {
             throw CommandFailure(.notWritten, "\(obstacle); nothing was written")
         }
-        guard !isToBeMade(source) else { return false }
+        plan.inspectedContent = .empty
+        guard !isToBeMade(source) else { return }
         var device = try source.device(for: StatefileUse(.read, .tool))
-        guard try isThere(&device) else { return false }
-        switch try device.recognise(until: ToolTimeouts.deadline) {
+        guard try isThere(&device) else { return }
+        let content = try device.recognise(until: ToolTimeouts.deadline)
+        switch content {
         case .empty:
-            return false
+            return
         case .ready(let header):
             if isForRecovery {
                 guard
                     (try? device.readHeader(authenticator: &authenticator, until: ToolTimeouts.deadline))
                         == nil
-                else { return true }
+                else { break }
                 // Refuse another pool's statefile without --wipe: it may hold the only record of its VMs.
                 if !wipes { try refuse("the statefile of another pool") }
             }
@@ -84,7 +89,8 @@ struct FormatTarget {
         case .foreign:
             try refuse("data that is not a statefile, such as a file system or a partition table")
         }
-        return true
+        plan.inspectedContent = content
+        plan.mayDestroyContent = true
     }
 
     /// Whether the header is zeros, and is followed by a slot that a running host has written since.

@@ -25,18 +25,17 @@ struct Recovering: ~Copyable {
     private var plan: StatefilePlan
     private let clock = BootClock()
 
-    /// Whether `recovery`, from a host's configuration, is this one; throws if another command has won.
-    @discardableResult
-    func isOwn(_ recovery: PoolRecovery?) throws(CommandFailure) -> Bool {
-        guard let recovery, recovery.count >= order.count else { return false }
-        guard recovery.attempt == order.attempt else {
-            throw CommandFailure(
-                .refused,
-                "another command has given the pool a new statefile meanwhile, so this one has no effect."
-                    + " 'holdfast status' shows which statefile the hosts use"
-            )
-        }
-        return true
+    /// Whether `recovery`, from a host's configuration, is this one.
+    func isOwn(_ recovery: PoolRecovery) -> Bool { recovery.attempt == order.attempt }
+
+    /// Throws if `recovery`, from a host's configuration, shows that another command has won.
+    func checkNotOvertaken(by recovery: PoolRecovery?) throws(CommandFailure) {
+        guard let recovery, recovery.count >= order.count, !isOwn(recovery) else { return }
+        throw CommandFailure(
+            .refused,
+            "another command has given the pool a new statefile meanwhile, so this one has no effect."
+                + " 'holdfast status' shows which statefile the hosts use"
+        )
     }
 
     /// Checks the names of the hosts that are `off`; nothing is sent.
@@ -100,7 +99,7 @@ struct Recovering: ~Copyable {
             call.ask(.order(order))
             answers = call.answers
             // The survey has its own refusal for a host with a newer configuration.
-            for answer in answers.values where step != .survey { try isOwn(answer.recovery) }
+            for answer in answers.values where step != .survey { try checkNotOvertaken(by: answer.recovery) }
             let missing = pool.hosts.map(\.row).filter { row in
                 !off.contains(row)
                     && (answers[row]?.attempt != attempt || answers[row]?.done.map { $0 >= step } != true)
@@ -123,8 +122,8 @@ struct Recovering: ~Copyable {
             answers[row]?.obstacle =
                 hasAccepted
                 ? "it gets no answer from \(target)"
-                : "it does not accept this host's order (wait for any other such command; if it was off when this"
-                    + " host joined, run the command on a host that it knows)"
+                : "it does not accept this host's order. If another recovery or move is running, wait for its end."
+                    + " If that host was off when this one joined the pool, run the command on an older member"
         }
         guard let refusal = RecoveryRule.refusal(answers, off: off, pool, isMove: isMove) else { return }
         throw CommandFailure(.refused, "nothing was changed: \(refusal.text)")
@@ -146,7 +145,7 @@ struct Recovering: ~Copyable {
         formatting.isForRecovery = true
         var authenticator = HMACAuthenticator(following: keys)
         do {
-            plan.mayDestroyContent = try formatting.mayDestroyContent(target, authenticator: &authenticator)
+            try formatting.inspect(target, for: &plan, authenticator: &authenticator)
             let bytes: Int
             if let size = try formatting.sizeOfNewFile(target, plan) {
                 bytes = max(size, PoolCreate.newFileBytes)
@@ -221,9 +220,9 @@ struct Recovering: ~Copyable {
         let failure = "; the pool cannot fail over until this command has succeeded"
         do throws(StatefileError) {
             // Allow overwriting the hosts' own statefile, which they may have written since the inspection.
-            let isOwn = answers.values.contains { $0.statefile == "\(target)" }
+            let isFormer = answers.values.contains { $0.statefile == "\(target)" }
             plan.firstView = view
-            plan.mayDestroyContent = plan.mayDestroyContent || isOwn
+            plan.mayDestroyContent = plan.mayDestroyContent || isFormer
             let size = try FormatTarget(path: "\(target)", confirmation: Confirmation()).sizeOfNewFile(
                 target,
                 plan
@@ -238,6 +237,7 @@ struct Recovering: ~Copyable {
             configuration.recovery?.generation = header.generation.uuid
             device.close()
         } catch {
+            if case .formattedMeanwhile = error { throw CommandFailure(error) }
             throw CommandFailure(.notWritten, "\(error)\(failure)")
         }
         do throws(ChangeRefusal) {

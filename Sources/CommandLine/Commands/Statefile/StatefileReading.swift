@@ -57,7 +57,7 @@ extension CommandFailure {
         let status: ExitStatus =
             switch error {
             case .cannotOpen, .noSuchFile: .missing
-            case .inUse, .holdsData, .writeFailed, .shortWrite: .notWritten
+            case .inUse, .holdsData, .formattedMeanwhile, .writeFailed, .shortWrite: .notWritten
             case .hostTable: .usage
             case .unusableKind, .noSize, .readFailed, .shortRead, .header, .otherGeneration, .geometry:
                 .badData

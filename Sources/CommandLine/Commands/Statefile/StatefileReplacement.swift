@@ -105,8 +105,10 @@ struct StatefileReplacement: ParsableArguments {
                 ?? "the pool is \(status.poolState.rawValue)"
             guard
                 let recovery = (try? connection.ask(.daemon, ConfigurationCommand()))?.configuration.recovery,
-                !recovery.isOpen, try own.isOwn(recovery)
+                !recovery.isOpen
             else { continue }
+            try own.checkNotOvertaken(by: recovery)
+            guard own.isOwn(recovery) else { continue }
             obstacle = "the master waits for the managers' copies of the pool record"
             if (try? connection.ask(.manager, ManagerStatusCommand()))?.record.epoch ?? 0 >= status.epoch {
                 return connection.waitForArmedReports()

@@ -27,6 +27,8 @@ package enum StatefileError: Error, Equatable, Sendable, CustomStringConvertible
     case hostTable(HostTableError)
     /// The device to format is not empty.
     case holdsData(path: String, content: StatefileContent)
+    /// The device to format holds a statefile that was not there when the caller inspected it.
+    case formattedMeanwhile(path: String)
     /// The file to format does not exist, and no size was given.
     case noSuchFile(path: String, recommendedBytes: Int)
     /// An error specific to the transport.
@@ -70,6 +72,9 @@ package enum StatefileError: Error, Equatable, Sendable, CustomStringConvertible
         case .holdsData(let path, let content):
             "statefile \(path): it \(StatefileError.words(content)); nothing was written; "
                 + "use another device, or say that this content may be destroyed"
+        case .formattedMeanwhile(let path):
+            "another command has formatted \(path) meanwhile; nothing was written. If 'holdfast status' shows"
+                + " no working statefile, run this command again"
         case .noSuchFile(let path, let bytes):
             "statefile \(path): there is no such file; give a size to make it with (\(bytes) bytes are recommended)"
         case .transport(let failure):

@@ -18,6 +18,10 @@ package struct StatefilePlan: Sendable {
     package var generation: PoolGeneration?
     /// Whether content other than zeros may be destroyed.
     package var mayDestroyContent = false
+    /// What the caller has found on the device; nil if it has not looked.
+    ///
+    /// A statefile that has been formatted since then is not overwritten, because a pool may run on it.
+    package var inspectedContent: StatefileContent?
     /// Whether the statefile gets room for the pool configuration; the host names are then empty.
     package var hasConfiguration = false
     /// The view that the pool starts from, instead of view 0.
@@ -56,7 +60,8 @@ package enum StatefileFormatter {
         do throws(StatefileError) {
             return try formatOpened(plan, on: &device, authenticator: &authenticator)
         } catch {
-            device.removeCreatedFiles()
+            // A file that another command has formatted belongs to that command, whoever has created it.
+            if error != .formattedMeanwhile(path: device.place) { device.removeCreatedFiles() }
             throw error
         }
     }
@@ -70,9 +75,15 @@ package enum StatefileFormatter {
         authenticator: inout Authenticator
     ) throws(StatefileError) -> StatefileHeader {
         try open(&device, plan)
-        if !plan.mayDestroyContent {
+        if !plan.mayDestroyContent || plan.inspectedContent != nil {
             let content = try device.recognise(until: ToolTimeouts.deadline)
-            guard content == .empty else { throw .holdsData(path: device.place, content: content) }
+            if let former = plan.inspectedContent, let found = content.generation, found != former.generation
+            {
+                throw .formattedMeanwhile(path: device.place)
+            }
+            guard plan.mayDestroyContent || content == .empty else {
+                throw .holdsData(path: device.place, content: content)
+            }
         }
         let header = try header(of: plan, place: device.place, facts: device.facts)
         try write(header, firstView: plan.firstView, on: &device, authenticator: &authenticator)
