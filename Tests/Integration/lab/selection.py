@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 
-def repeats(*values, **options):
+def repeats(*values, marks=(), **options):
     """A set of parameters that only `make soak` runs, because it tests the same mechanism as another one."""
-    return pytest.param(*values, marks=pytest.mark.soak, **options)
+    return pytest.param(*values, marks=[pytest.mark.soak, *marks], **options)
 
 
 def pytest_addoption(parser):
