@@ -13,10 +13,11 @@ scratch=${SCRATCH:-.build} chosen="($1)${2:+ and ($2)}" options=("${@:3}") most=
 if [ "$1" = soak ]; then
     parts=(
         "labs $most not (long or longest or kernel or ceph or alone)"
-        "long-labs $most long and not kernel"
+        "long-labs $most long and not (kernel or alone)"
+        "predictions 1 long and alone and not kernel"
         "storms 4 longest and not kernel"
         "ceph 2 ceph"
-        "kernels 1 (kernel and not (long or longest or packages)) or (alone and not kernel)"
+        "kernels 1 (kernel and not (long or longest or packages)) or (alone and not (kernel or long))"
         "mirrors 2 kernel and long"
         "mirror-storm 1 kernel and longest"
         "packages 1 kernel and packages"

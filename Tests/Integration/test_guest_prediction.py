@@ -21,8 +21,6 @@ class QuietPool(EmptyPool):
 
 
 pytestmark = pytest.mark.pool(kind=QuietPool, hosts=2)
-# Side by side, the large batches would start 200 emulators at once, and two cores cannot do that in time.
-IN_TURN = pytest.mark.xdist_group("prediction")
 
 
 def draw(pool, chance, number):
@@ -41,7 +39,8 @@ def starts_by_hand(pool, guest):
     return "error" not in text
 
 
-@pytest.mark.parametrize("batch, count", [(0, 16), *(repeats(batch, 50, marks=[IN_TURN]) for batch in (1, 2, 3, 4))])
+# The 50 emulators of a large batch need most of two cores.
+@pytest.mark.parametrize("batch, count", [(0, 16), *(repeats(batch, 50, marks=[pytest.mark.alone]) for batch in (1, 2, 3, 4))])
 @pytest.mark.long
 def test_prediction(pool, pytestconfig, batch, count):
     chance = random.Random(f"{pytestconfig.getoption('seed')} {batch}")
