@@ -213,6 +213,28 @@ struct ManagerLoopTests {
         #expect(answer.byHost?.mapValues(\.isAccepted) == ["lab1": true, "lab2": true, "lab3": false])
     }
 
+    @Test("the time that a manager spends on one VM does not make the other hosts late for the next")
+    func slowProtection() throws {
+        let directory = try Self.directoryWithStatefile()
+        defer { try? FileManager.default.removeItem(atPath: directory) }
+        let pool = AgreedPool()
+        let hosts = try (0..<3).map {
+            try TestHost(pool, $0, statefile: directory + "/statefile", directory: directory)
+        }
+        let own = hosts[0]
+        own.driver.stored = ["db": "db", "web": "web"]
+        own.driver.nextCheckTime = AreaMonitor.lateness + .seconds(1)
+        #expect(
+            eventually(hosts) {
+                (1...2).allSatisfy { own.shared.view.core?.payloads[$0]?.report.homes?.others != nil }
+            }
+        )
+        let request = ProtectionRequest(host: "lab1", uuids: ["db", "web"], spec: VMSpec())
+        let id = own.shared.ask(request, by: "test")
+        #expect(eventually(hosts) { own.shared.view.core?.newestRecord?.vm("db") != nil })
+        #expect(own.shared.view.core?.newestRecord?.vm("web") != nil, "\(own.shared.progress(of: id))")
+    }
+
     @Test(
         "a registered VM runs once, is restarted elsewhere under a certificate, and is stopped on request"
     )

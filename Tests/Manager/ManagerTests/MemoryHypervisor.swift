@@ -7,11 +7,13 @@ import PoolModel
 /// A definition's first word is its name and UUID, and a word that begins with `/pool/` is its disk.
 final class MemoryHypervisor: HypervisorDriver {
     private var running: [String: Guest] = [:]
-    private var stored: [String: String] = [:]
+    var stored: [String: String] = [:]
     private var ends: [GuestEnd] = []
 
     var inspection = Inspection()
     var checks = DriverChecks()
+    /// How long the next check of a definition blocks its caller.
+    var nextCheckTime = TimeSpan.zero
 
     let summary = "hypervisor in memory"
     let totalMiB = 1000
@@ -72,6 +74,10 @@ final class MemoryHypervisor: HypervisorDriver {
     }
     func define(_ vm: TrackedVM, token: String, onlyHistory: Bool) { stored[vm.uuid] = vm.definition }
     func undefine(_ uuid: String) { stored[uuid] = nil }
+    func obstacle(to definition: String) -> String? {
+        BootClock().sleep(until: BootClock().now() + exchange(&nextCheckTime, with: .zero))
+        return nil
+    }
 
     // MARK: What no test asks for
 
@@ -93,7 +99,6 @@ final class MemoryHypervisor: HypervisorDriver {
     var volumes: [String: VolumePlace] { [:] }
     var hasInspectedAll: Bool { true }
 
-    func obstacle(to definition: String) -> String? { nil }
     func track(_ vms: [TrackedVM], disks: PoolDisks) {}
     func track(processors: [String: String]) {}
     func checkDisks(of definition: String, request: String, isIncoming: Bool) -> DiskVerdict {

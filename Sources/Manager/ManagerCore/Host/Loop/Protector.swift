@@ -58,7 +58,7 @@ final class Protector: LoopPart {
             {
                 (task.changed, task.refusals) =
                     asked.spec.map {
-                        protect(asked.uuids, $0, isChosen: asked.isChosen, by: request.by)
+                        protect(asked.uuids, $0, isChosen: asked.isChosen, by: request.by, now)
                     }
                     ?? release(asked.uuids, by: request.by)
             } else if task.answer == nil, let changed = task.changed {
@@ -93,7 +93,7 @@ final class Protector: LoopPart {
         var spec = VMSpec()
         spec.priority = .restart
         for uuid in due {
-            let texts = protect([uuid], spec, isChosen: true, by: "protect-new-vms").refusals
+            let texts = protect([uuid], spec, isChosen: true, by: "protect-new-vms", now).refusals
             if texts != refused[uuid]?.texts { texts.forEach { log.warning($0) } }
             refused[uuid] = (now, texts)
             if texts.isEmpty { settled.insert(uuid) }
@@ -119,9 +119,13 @@ final class Protector: LoopPart {
         return (try? reporter.permit(needs, in: liveset)) != nil
     }
 
-    private func protect(_ uuids: [String], _ spec: VMSpec, isChosen: Bool, by: String) -> (
-        changed: [(uuid: String, name: String)], refusals: [String]
-    ) {
+    private func protect(
+        _ uuids: [String],
+        _ spec: VMSpec,
+        isChosen: Bool,
+        by: String,
+        _ now: MonotonicInstant
+    ) -> (changed: [(uuid: String, name: String)], refusals: [String]) {
         guard let followed = homes.followed, let own = core?.orders.host else { return ([], []) }
         var transaction = view.transaction(followed.record, budget: core?.budget)
         var (changed, refusals) = ([(uuid: String, name: String)](), [String]())
@@ -134,7 +138,7 @@ final class Protector: LoopPart {
                 )
                 continue
             }
-            if let refusal = refusal(ofCopy: domain, isChosen: isChosen) {
+            if let refusal = refusal(ofCopy: domain, isChosen: isChosen, now) {
                 refusals.append("'\(domain.name)' is not protected: \(refusal)")
                 continue
             }
@@ -162,13 +166,15 @@ final class Protector: LoopPart {
     }
 
     /// Why this host's definition may not be the VM's newest; nil if it runs here, or no other host has one.
-    private func refusal(ofCopy domain: KnownDomain, isChosen: Bool) -> String? {
+    ///
+    /// `now` is the start of the turn, because no sign of life is read while the turn waits for libvirt.
+    private func refusal(ofCopy domain: KnownDomain, isChosen: Bool, _ now: MonotonicInstant) -> String? {
         guard !domain.isRunning else { return nil }
         let copies = workingReports.compactMapValues { $0.homes?.others?.first { $0.uuid == domain.uuid } }
         if let row = copies.filter(\.value.isRunning).keys.min() {
             return "it runs on \(name(row)); protect it there"
         }
-        let unknown = homes.unlistedHosts(since: host.now() - AreaMonitor.lateness)
+        let unknown = homes.unlistedHosts(since: now - AreaMonitor.lateness)
         guard !isChosen, let row = unknown.first ?? copies.keys.min() else { return nil }
         return
             "\(name(row)) \(unknown.isEmpty ? "has it too" : "has not listed its VMs"), and may have a newer"
