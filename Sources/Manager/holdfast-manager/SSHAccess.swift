@@ -49,7 +49,8 @@ struct SSHAccess {
                 if line.hasPrefix("ssh-ed25519 ") { return SSHKeys(client: line, server: server) }
                 if !line.isEmpty, !causes.contains(line) { causes.append(line) }
             }
-            reason = "repair ssh-keygen, which cannot make \(file) (\(causes.joined(separator: "; ")))"
+            let cause = causes.isEmpty ? "it printed nothing" : causes.joined(separator: "; ")
+            reason = "repair ssh-keygen, which cannot make \(file) (\(cause))"
         }
         log.warning("no VM can migrate to or from this host: \(reason), and restart holdfast-manager")
         return nil
