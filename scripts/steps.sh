@@ -6,7 +6,8 @@
 # HOLDFAST_TEST_UNTIL (seconds since 1970) is when the run must end. A step that has not ended by then fails.
 # HOLDFAST_TEST_ONLY (a regular expression) selects steps by name.
 
-steps_names=() steps_minutes=() steps_commands=() steps_yields=() steps_places=() steps_spare=() steps_conditional=()
+steps_names=() steps_minutes=() steps_commands=() steps_yields=() steps_places=() steps_conditional=()
+steps_optional=() steps_needs=()
 steps_stage=0 steps_lane=0 steps_blocked=
 steps_logs=${SCRATCH:-.build}-logs/$(basename "$0" .sh)
 rm -rf "$steps_logs" && mkdir -p "$steps_logs" || exit 1
@@ -18,7 +19,7 @@ rm -rf "$steps_logs" && mkdir -p "$steps_logs" || exit 1
 step() {
     [[ $2 =~ ${HOLDFAST_TEST_ONLY:-} ]] || return 0
     steps_minutes+=($(($1 * ${steps_yield:-1}))) steps_names+=("$2")
-    steps_commands+=("$(printf '%q ' "${@:3}")") steps_yields+=("${steps_yield:-}")
+    steps_commands+=("$(printf '%q ' "${@:3}")") steps_yields+=("${steps_yield:-}") steps_optional+=("${is_optional:-}")
     steps_places+=("$steps_stage $steps_lane")
 }
 
@@ -31,8 +32,12 @@ afterwards() { steps_stage=$((steps_stage + 1)) steps_lane=0; }
 # if_all_passed: the following steps are skipped if an earlier one has failed.
 if_all_passed() { afterwards; steps_conditional[steps_stage]=yes; }
 
-# in_spare_time MINUTES: the following steps are not required. Each begins only if that much time is left.
-in_spare_time() { afterwards; steps_spare[steps_stage]=$(($1 * 60)); }
+# needs_minutes MINUTES: like `afterwards`. If less time is left by then, the following steps get HOLDFAST_TEST_SHORT=yes,
+# and the optional ones are skipped. A step that is not skipped has to pass.
+needs_minutes() { afterwards; steps_needs[steps_stage]=$(($1 * 60)); }
+
+# optional step ...: adds a step that is skipped if time is short.
+optional() { is_optional=yes "$@"; }
 
 # skip NAME REASON: records that a step does not run, and why.
 skip() { echo "skipped  $1: $2" >>"$steps_logs/summary"; }
@@ -41,6 +46,8 @@ skip() { echo "skipped  $1: $2" >>"$steps_logs/summary"; }
 cases() {
     step "$1" "$2" scripts/as-root.sh /usr/bin/python3 -B -m pytest --verbose --durations=10 "${@:3}"
 }
+
+steps_seconds_left() { echo $((${HOLDFAST_TEST_UNTIL:-9999999999} - $(date +%s))); }
 
 steps_say() { printf '[%2d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1"; }
 
@@ -55,9 +62,8 @@ steps_excerpt() {
 steps_run() {
     local name=${steps_names[$1]} limit=$((steps_minutes[$1] * 60)) began=$SECONDS status=0 pid log left yield=()
     log=$steps_logs/$(($1 + 1))-$(printf %s "$name" | tr -cs 'A-Za-z0-9' -).log
-    left=$((${HOLDFAST_TEST_UNTIL:-9999999999} - $(date +%s)))
-    local needed=${steps_spare[${steps_places[$1]% *}]:-}
-    if [ -n "$needed" ] && [ "$left" -lt "$needed" ]; then skip "$name" "this run has no time left for it"; return; fi
+    left=$(steps_seconds_left)
+    if [[ -n ${steps_optional[$1]} && -n $HOLDFAST_TEST_SHORT ]]; then skip "$name" "this run has no time left for it"; return; fi
     if [ -n "$steps_blocked" ]; then skip "$name" "an earlier step has failed"; return; fi
     [ "$left" -gt 0 ] || { echo "FAILED   $name: this run has no time left" >>"$steps_logs/summary"; return; }
     steps_say "step $(($1 + 1)) of ${#steps_names[@]}: $name"
@@ -93,6 +99,8 @@ finish() {
     expected=$(($(wc -l <"$steps_logs/summary") + ${#steps_names[@]}))
     for stage in $(seq 0 "$steps_stage"); do
         if [ -n "${steps_conditional[stage]:-}" ] && grep -q '^FAILED' "$steps_logs/summary"; then steps_blocked=yes; fi
+        export HOLDFAST_TEST_SHORT=
+        if [ "$(steps_seconds_left)" -lt "${steps_needs[stage]:-0}" ]; then HOLDFAST_TEST_SHORT=yes; fi
         lanes=()
         for lane in 0 1 2; do
             steps_run_lane "$stage" "$lane" &

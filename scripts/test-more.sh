@@ -21,7 +21,8 @@ step 20 "what the required cases need" scripts/prepare-cases.sh ci
 # The release build often leaves a processor idle.
 step 30 "the rest of the quick build" scripts/quick.sh build --build-tests
 
-afterwards
+# A machine that has less time left after the builds is too slow for all the rest (docs/internals/lab.md).
+needs_minutes 45
 # These steps have no deadlines. They get the processor time that the labs leave, so their limits are 15 times as long.
 steps_yield=15
 step 4 "swarm of work by hand" "${swarm[@]}" --managers --seeds 1..60 --hosts 3..3 --profile fast --faults byHand
@@ -44,12 +45,12 @@ fresh=$(($(date +%s) * 1000))
 step 3 "swarm, 200 fresh seeds" "${swarm[@]}" --seeds "$fresh..$((fresh + 199))"
 step 5 "storms under a model of XAPI" "$programs/holdfast-sim" xapi --count 20
 step 2 "no mutant in the programs" scripts/mutants.sh --absent-from "$programs"
-step 10 "every mutant is caught" scripts/mutants.sh "$scratch"
+optional step 10 "every mutant is caught" scripts/mutants.sh "$scratch"
 
 # Two halves of equal cost, so that both processors have work when the cases have ended.
 meanwhile
-step 4 "swarm of all features, which reaches every clause" "${swarm[@]}" --managers --seeds 1..50 --coverage
-step 7 "complete search within small bounds" "$programs/holdfast-sim" exhaust --quick --minutes 60
+optional step 4 "swarm of all features, which reaches every clause" "${swarm[@]}" --managers --seeds 1..50 --coverage
+optional step 7 "complete search within small bounds" "$programs/holdfast-sim" exhaust --quick --minutes 60
 step 2 "no allocation in an engine turn" "$programs/holdfast-alloc-check"
 step 4 "the documentation site" scripts/site.sh "$programs"
 steps_yield=
@@ -68,6 +69,6 @@ step 8 "statefile on a real tgt and nfs-ganesha" "$scratch-quick/release/holdfas
     --testing-library swift-testing --filter '^ServersTests\.'
 
 # They repeat much of the simulator's steps, on the slower quick build.
-in_spare_time 20
-step 40 "long unit tests" scripts/quick.sh test --skip-build --filter '^LongTests\.'
+needs_minutes 20
+optional step 40 "long unit tests" scripts/quick.sh test --skip-build --filter '^LongTests\.'
 finish

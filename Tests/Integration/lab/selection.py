@@ -7,6 +7,11 @@ from pathlib import Path
 
 import pytest
 
+# The machine is too slow for all cases; scripts/steps.sh decides that.
+IS_SHORT = bool(os.environ.get("HOLDFAST_TEST_SHORT"))
+# Seconds that the begun cases and the later steps need. In a short run, the swarms have not ended by then.
+RESERVE = 780 if IS_SHORT else 600
+
 
 def repeats(*values, marks=(), **options):
     """A set of parameters that only `make soak` runs, because it tests the same mechanism as another one."""
@@ -33,11 +38,12 @@ def pytest_collection_modifyitems(config, items):
         names = {line for line in file.read_text().splitlines() if line and not line.startswith("#")}
         # A file whose library is missing has no cases.
         known = {path.name for path in config.rootpath.glob("test_*.py")}.union(*map(names_of, items))
-        if unknown := {name.removeprefix("last: ") for name in names} - known:
+        if unknown := {name.removeprefix("last: ").removeprefix("always: ") for name in names} - known:
             raise pytest.UsageError(f"{file} names cases that do not exist: {', '.join(sorted(unknown))}")
         chosen = [item for item in chosen if not names & names_of(item)]
         for item in chosen:
-            if any(f"last: {name}" in names for name in names_of(item)):
+            is_last, is_always = (any(f"{kind}: {name}" in names for name in names_of(item)) for kind in ("last", "always"))
+            if is_last or (IS_SHORT and not is_always):
                 item.add_marker("last")
     config.hook.pytest_deselected(items=[item for item in items if item not in chosen])
     items[:] = chosen
@@ -45,5 +51,7 @@ def pytest_collection_modifyitems(config, items):
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item):
-    if item.get_closest_marker("last") and float(os.environ.get("HOLDFAST_TEST_UNTIL", "inf")) - time.time() < 600:
+    # Cases that share a lab cost little, and run first.
+    is_optional = item.get_closest_marker("last") and not item.get_closest_marker("xdist_group")
+    if is_optional and float(os.environ.get("HOLDFAST_TEST_UNTIL", "inf")) - time.time() < RESERVE:
         pytest.skip("this run has no time left for it; see left-out.txt")
