@@ -35,6 +35,25 @@ def test_a_vm_on_a_local_disk_waits_for_the_reboot_of_its_host(pool):
     assert guest.host == "lab2" and guest.emulators()
 
 
+def test_the_reboots_wait_for_a_libvirt_that_pauses(pool):
+    """The pause of lab2's manager stands for the migration that keeps lab1's libvirt busy."""
+    FileGuest(pool, "db").at_work("lab1")
+    manager, libvirtd = pool.pid("lab2", "holdfast-manager"), pool.pid("lab1", "libvirtd")
+    run("kill", "-STOP", manager)
+    job = pool.begin(pool.command("lab1", "pool", "reboot", "lab2", "--yes"))
+    within(30, "it is the turn of lab2", lambda: "in maintenance" in pool.holdfast("host", "list").stdout)
+    run("kill", "-STOP", libvirtd)
+    within(60, "lab1 misses its libvirt", lambda: "libvirt does not answer" in pool.log("lab1", "holdfast-manager"))
+    run("kill", "-CONT", manager)
+    assert not happens(20, lambda: is_told_to_reboot(pool, "lab2"))
+    run("kill", "-CONT", libvirtd)
+    assert job.poll() is None, job.communicate()[0]
+    within(60, "lab2 is to reboot", lambda: is_told_to_reboot(pool, "lab2"))
+    cycle(pool, "lab2")
+    text = job.communicate(timeout=150)[0]
+    assert job.returncode == 0 and "the reboot of lab2 waits: lab1 gets no answer from its hypervisor" in text, text
+
+
 def install(pool, name):
     """The installer ends with a reboot, on which libvirt stops the domain. virt-install then starts the installed system."""
     guest = FileGuest(pool, name)

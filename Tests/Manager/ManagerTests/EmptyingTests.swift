@@ -76,20 +76,57 @@ struct EmptyingTests {
         #expect(!lab.pool.record.isInMaintenance(1))
     }
 
-    @Test("a libvirt that pauses while it receives a VM ends the reboots only if it is still down afterwards")
+    private func setLibvirt(of host: Int, isDown: Bool, _ lab: inout RunningPool) {
+        var report = HypervisorReport()
+        report.isDown = isDown
+        lab.pool.reports[host]?.hypervisor = report
+        lab.wait(6)
+    }
+
+    @Test("a libvirt that does not answer delays the reboots, and ends them at the step's time limit")
     func busyDestination() throws {
         var lab = RunningPool(hosts: 2, ["a": (0, 100)])
         reboot(0, &lab)
         try #require(lab.target("a") == 1)
-        var paused = HypervisorReport()
-        paused.isDown = true
-        lab.pool.reports[1]?.hypervisor = paused
-        lab.wait(6)
+        setLibvirt(of: 1, isDown: true, &lab)
+        try failMigration(&lab)
         #expect(lab.pool.record.sequence?.outcome == nil && lab.pool.record.isInMaintenance(0))
         #expect(lab.pool.record.maintenance(of: 0)?.mayReboot == nil)
-        try failMigration(&lab)
-        lab.wait(1)
-        #expect(lab.pool.record.sequence?.outcome?.message.contains("lab1 is not rebooted: lab2") == true)
+        lab.pool.seconds += 3600
+        lab.wait(2)
+        #expect(lab.pool.record.sequence?.outcome?.state == .failed && !lab.pool.record.isInMaintenance(0))
+    }
+
+    @Test("an empty host may reboot only once every other libvirt answers again")
+    func pauseBeforeReboot() {
+        var lab = RunningPool(["a": (0, 100)])
+        reboot(1, &lab)
+        setLibvirt(of: 0, isDown: true, &lab)
+        lab.lose(1)
+        #expect(lab.pool.record.sequence?.outcome == nil && lab.pool.record.isInMaintenance(1))
+        #expect(lab.pool.record.maintenance(of: 1)?.mayReboot == nil)
+        setLibvirt(of: 0, isDown: false, &lab)
+        #expect(lab.pool.record.maintenance(of: 1)?.mayReboot == true)
+    }
+
+    @Test("a libvirt that does not answer hides no other host's failure from the reboots")
+    func pauseAndFailure() {
+        var lab = RunningPool(["a": (0, 100)])
+        reboot(1, &lab)
+        setLibvirt(of: 0, isDown: true, &lab)
+        lab.lose(2)
+        #expect(lab.pool.record.sequence?.outcome?.message.hasSuffix("lab3 is out of the pool") == true)
+    }
+
+    @Test("after a host has booted, the reboots go on only once every other libvirt answers again")
+    func pauseAfterReboot() {
+        var lab = RunningPool(["a": (0, 100)])
+        reboot(1, &lab)
+        lab.pool.reports[1]?.boot = "next"
+        setLibvirt(of: 2, isDown: true, &lab)
+        #expect(lab.pool.record.sequence?.outcome == nil)
+        setLibvirt(of: 2, isDown: false, &lab)
+        #expect(lab.pool.record.sequence?.outcome?.state == .done)
     }
 
     @Test("a host may reboot only after it has left, and only while the other hosts are well")

@@ -15,7 +15,7 @@ extension MaintenanceRequest: MasterRequest {
         let name = transaction.name(host)
         // Never refuse a shutdown; it happens in any case.
         guard isOn, endingBoot == nil else { return nil }
-        if rebootsFrom != nil, let reason = transaction.obstacleToReboots(besides: nil) {
+        if rebootsFrom != nil, let reason = transaction.reasonNotToReboot(besides: nil) {
             return "\(name) is not rebooted: \(reason)"
         }
         // Refuse if a sequence owns the maintenance: the pool would end it while this operator relies on it.
@@ -127,7 +127,7 @@ extension MaintenanceRequest: MasterRequest {
             var progress = evacuationProgress(transaction)
             progress.message = "\(name): \(progress.message)"
             guard progress.state == .done else { return progress }
-            let wait = transaction.obstacleToReboots(besides: host).map {
+            let wait = transaction.reasonNotToReboot(besides: host).map {
                 "the reboot of \(name) waits: \($0)"
             }
             return RequestProgress(.working, report?.facts?.taskProgress ?? wait ?? "\(name) reboots")
@@ -148,13 +148,17 @@ extension MaintenanceRequest: MasterRequest {
                 "\(vm.name) does not return to \(name): \(vm.migration.failed?.cause.description ?? "")"
             )
         }
-        return away.first.map {
-            RequestProgress(
+        if let vm = away.first {
+            return RequestProgress(
                 .working,
-                "\(name) gets its VMs back; \($0.name) \(transaction.message(about: $0))"
+                "\(name) gets its VMs back; \(vm.name) \(transaction.message(about: vm))"
             )
         }
-            ?? RequestProgress(.done, "\(name) has rebooted")
+        // The next host's reboot would be refused meanwhile.
+        if let reason = transaction.silentHypervisor(besides: host) {
+            return RequestProgress(.working, "\(name) has booted, and the pool waits: \(reason)")
+        }
+        return RequestProgress(.done, "\(name) has rebooted")
     }
 
     private func evacuationProgress(_ transaction: RecordTransaction) -> RequestProgress {
@@ -210,16 +214,20 @@ extension RecordTransaction {
     }
 
     /// Why no host may be rebooted now; nil if the pool is whole, apart from the host whose turn it is.
-    fileprivate func obstacleToReboots(besides host: Int?) -> String? {
+    fileprivate func reasonNotToReboot(besides host: Int?) -> String? {
+        obstacleToReboots(besides: host) ?? silentHypervisor(besides: host)
+    }
+
+    /// A reason that the reboots wait out: libvirt can pause for seconds, above all around a migration.
+    fileprivate func silentHypervisor(besides host: Int?) -> String? {
+        let row = input.liveset.rows.first { $0 != host && targetObstacle($0) == .hypervisorDown }
+        return row.map { "\(name($0)) \(HostObstacle.hypervisorDown)" }
+    }
+
+    /// A reason that ends the reboots.
+    private func obstacleToReboots(besides host: Int?) -> String? {
         for row in input.liveset.rows where row != host {
-            guard let reason = targetObstacle(row) else { continue }
-            // A libvirt that receives a VM can pause for seconds. It is judged when that migration has ended.
-            if reason == .hypervisorDown, let host, input.liveset.members[host] != nil,
-                record.vms.contains(where: { $0.startOrders.map(\.host) == [host, row] })
-            {
-                continue
-            }
-            return "\(name(row)) \(reason)"
+            if let reason = targetObstacle(row), reason != .hypervisorDown { return "\(name(row)) \(reason)" }
         }
         let down = record.vms.first { vm in
             vm.spec.priority == .restart && vm.needsStart && (host == nil || vm.release?.cause != .moved)
@@ -234,13 +242,13 @@ extension RecordTransaction {
             guard entry.rebootsFrom != nil, entry.rebootsFrom == input.reports[entry.host]?.boot else {
                 continue
             }
-            let obstacle = obstacleToReboots(besides: entry.host)
-            if let obstacle, entry.mayReboot == nil {
+            let mayReboot = reasonNotToReboot(besides: entry.host) == nil
+            if entry.mayReboot == nil, let obstacle = obstacleToReboots(besides: entry.host) {
                 callOffReboot(entry)
                 failSequence("\(name(entry.host)) is not rebooted: \(obstacle)")
-            } else if !input.liveset.liveset.contains(entry.host), entry.mayReboot != (obstacle == nil) {
+            } else if !input.liveset.liveset.contains(entry.host), (entry.mayReboot ?? false) != mayReboot {
                 // The reboot may have begun, so the permission is withdrawn only while the problem lasts.
-                entry.mayReboot = obstacle == nil
+                entry.mayReboot = mayReboot
                 add(.maintenance(entry))
             }
         }
