@@ -11,7 +11,7 @@ import time
 
 import pytest
 
-from lab import TREE, happens, run, wait_for, within
+from lab import TREE, happens, run, within
 from lab.counting_guest import define, emulator_of
 from lab.gated_machines import FIRST_QUEUE, SECOND_QUEUE
 from lab.linux import unpack
@@ -474,7 +474,9 @@ def switch_reboots(pair, first, second):
 def pool_reboots(pair, first, second):
     first.shell("holdfast pool reboot --yes --no-wait")
     for _ in pair.hosts:
-        wait_for(900, "a host goes down", lambda: next((host for host in pair.hosts if not host.is_on()), None)).power_on()
+        is_down = happens(900, lambda: not all(host.is_on() for host in pair.hosts))
+        assert is_down, "no host goes down: " + first.shell("timeout 60 holdfast pool reboot --status 2>&1", check=False)
+        next(host for host in pair.hosts if not host.is_on()).power_on()
     within(600, "all is back", lambda: "their VMs are back" in first.shell("holdfast pool reboot --status", seconds=600), every=5)
 
 

@@ -47,17 +47,20 @@ struct EmptyingTests {
         #expect(lab.pool.place("a") == 1)
     }
 
-    private func reboot(_ host: Int, _ lab: inout RunningPool) {
-        var step = MaintenanceRequest(host: host, isOn: true)
-        step.rebootsFrom = "boot-\(host)"
-        lab.ask(SequenceRequest(.reboot, token: "t", steps: [step]))
+    private func reboot(_ hosts: Int..., in lab: inout RunningPool) {
+        let steps = hosts.map { host in
+            var step = MaintenanceRequest(host: host, isOn: true)
+            step.rebootsFrom = "boot-\(host)"
+            return step
+        }
+        lab.ask(SequenceRequest(.reboot, token: "t", steps: steps))
         lab.wait(2)
     }
 
     @Test("a host whose reboot has failed does not reboot later by itself")
     func failedReboot() throws {
         var lab = RunningPool(hosts: 2, ["a": (0, 100)])
-        reboot(0, &lab)
+        reboot(0, in: &lab)
         #expect(lab.pool.record.maintenance(of: 0)?.rebootsFrom != nil)
         for _ in 0..<3 { try failMigration(&lab) }
         lab.wait(3)
@@ -68,7 +71,7 @@ struct EmptyingTests {
     @Test("a reboot is called off if another host fails before its host may go")
     func lateFailure() {
         var lab = RunningPool(["a": (0, 100)])
-        reboot(1, &lab)
+        reboot(1, in: &lab)
         lab.lose(2)
         #expect(
             lab.pool.record.sequence?.outcome?.message == "lab2 is not rebooted: lab3 is out of the pool"
@@ -86,7 +89,7 @@ struct EmptyingTests {
     @Test("a libvirt that does not answer delays the reboots, and ends them at the step's time limit")
     func busyDestination() throws {
         var lab = RunningPool(hosts: 2, ["a": (0, 100)])
-        reboot(0, &lab)
+        reboot(0, in: &lab)
         try #require(lab.target("a") == 1)
         setLibvirt(of: 1, isDown: true, &lab)
         try failMigration(&lab)
@@ -100,7 +103,7 @@ struct EmptyingTests {
     @Test("an empty host may reboot only once every other libvirt answers again")
     func pauseBeforeReboot() {
         var lab = RunningPool(["a": (0, 100)])
-        reboot(1, &lab)
+        reboot(1, in: &lab)
         setLibvirt(of: 0, isDown: true, &lab)
         lab.lose(1)
         #expect(lab.pool.record.sequence?.outcome == nil && lab.pool.record.isInMaintenance(1))
@@ -112,27 +115,73 @@ struct EmptyingTests {
     @Test("a libvirt that does not answer hides no other host's failure from the reboots")
     func pauseAndFailure() {
         var lab = RunningPool(["a": (0, 100)])
-        reboot(1, &lab)
+        reboot(1, in: &lab)
         setLibvirt(of: 0, isDown: true, &lab)
         lab.lose(2)
         #expect(lab.pool.record.sequence?.outcome?.message.hasSuffix("lab3 is out of the pool") == true)
     }
 
-    @Test("after a host has booted, the reboots go on only once every other libvirt answers again")
-    func pauseAfterReboot() {
+    /// lab2 has booted, lab1 is next, and the libvirt of lab3 does not answer.
+    private func pausedBetweenHosts() throws -> RunningPool {
         var lab = RunningPool(["a": (0, 100)])
-        reboot(1, &lab)
+        reboot(1, 0, in: &lab)
         lab.pool.reports[1]?.boot = "next"
         setLibvirt(of: 2, isDown: true, &lab)
-        #expect(lab.pool.record.sequence?.outcome == nil)
+        try #require(lab.pool.record.sequence?.index == 1 && lab.pool.record.sequence?.outcome == nil)
+        try #require(!lab.pool.record.isInMaintenance(0))
+        return lab
+    }
+
+    @Test("the turn of the next host begins only once every libvirt answers again")
+    func pauseBetweenHosts() throws {
+        var lab = try pausedBetweenHosts()
         setLibvirt(of: 2, isDown: false, &lab)
+        #expect(lab.pool.record.rebootingHost == 0 && lab.pool.record.isInMaintenance(0))
+    }
+
+    @Test("the wait between two hosts ends after an hour, also under a new master")
+    func pauseThatLasts() throws {
+        var lab = try pausedBetweenHosts()
+        lab.decider = RestartDecider()
+        lab.pool.seconds += 3600
+        lab.wait(2)
+        let outcome = try #require(lab.pool.record.sequence?.outcome)
+        #expect(
+            outcome.state == .failed && outcome.message.hasPrefix("lab1 is not rebooted: lab3 gets no answer")
+        )
+    }
+
+    @Test("the wait between two hosts ends when a host fails, or when high availability goes off")
+    func pauseThatIsEnded() throws {
+        var lab = try pausedBetweenHosts()
+        lab.lose(1)
+        #expect(lab.pool.record.sequence?.outcome?.message == "lab1 is not rebooted: lab2 is out of the pool")
+        lab = try pausedBetweenHosts()
+        lab.pool.reports[0]?.interruptedSequence = "t"
+        setLibvirt(of: 2, isDown: false, &lab)
+        #expect(lab.pool.record.sequence?.outcome?.message == RunningSequence.interruption)
+        #expect(!lab.pool.record.isInMaintenance(0))
+    }
+
+    @Test(
+        "a libvirt that does not answer refuses the first reboot, and does not delay the end after the last"
+    )
+    func pauseAtEitherEnd() {
+        var lab = RunningPool(["a": (0, 100)])
+        setLibvirt(of: 2, isDown: true, &lab)
+        reboot(1, in: &lab)
+        #expect(lab.pool.record.sequence?.outcome?.state == .failed)
+        lab = RunningPool(["a": (0, 100)])
+        reboot(1, in: &lab)
+        lab.pool.reports[1]?.boot = "next"
+        setLibvirt(of: 2, isDown: true, &lab)
         #expect(lab.pool.record.sequence?.outcome?.state == .done)
     }
 
     @Test("a host may reboot only after it has left, and only while the other hosts are well")
     func wordForReboot() {
         var lab = RunningPool(["a": (0, 100)])
-        reboot(1, &lab)
+        reboot(1, in: &lab)
         #expect(lab.pool.record.maintenance(of: 1)?.mayReboot == nil)
         lab.lose(1)
         #expect(lab.pool.record.maintenance(of: 1)?.mayReboot == true)
@@ -146,7 +195,7 @@ struct EmptyingTests {
     @Test("a reboot whose step has timed out does not happen later")
     func timedOut() {
         var lab = RunningPool(["a": (0, 100)])
-        reboot(0, &lab)
+        reboot(0, in: &lab)
         lab.pool.seconds += 3600
         lab.wait(2)
         #expect(lab.pool.record.sequence?.outcome?.state == .failed)
@@ -156,7 +205,7 @@ struct EmptyingTests {
     @Test("a second operator cannot take over the maintenance of a reboot")
     func secondOperator() {
         var lab = RunningPool(["a": (0, 100)])
-        reboot(1, &lab)
+        reboot(1, in: &lab)
         #expect(lab.ask(MaintenanceRequest(host: 1, isOn: true))?.contains("'pool reboot' of test") == true)
         #expect(lab.pool.record.maintenance(of: 1)?.rebootsFrom != nil)
     }
@@ -164,7 +213,7 @@ struct EmptyingTests {
     @Test("the reboots end once any host has seen high availability off, also after that host's boot")
     func switchedOff() {
         var lab = RunningPool(["a": (0, 100)])
-        reboot(1, &lab)
+        reboot(1, in: &lab)
         var (agent, off) = (OrderFollower(host: 2, boot: "former", previous: nil), lab.pool.liveset)
         off.poolState = .disabled
         agent.learn(lab.pool.record)
@@ -184,7 +233,7 @@ struct EmptyingTests {
     @Test("the reboots stop if a VM does not return")
     func failedReturn() throws {
         var lab = RunningPool(hosts: 2, ["a": (0, 100)])
-        reboot(1, &lab)
+        reboot(1, in: &lab)
         lab.pool.record.update("a") { $0.migration.movedFrom = 1 }
         lab.pool.reports[1]?.boot = "next"
         for _ in 0..<3 { try failMigration(&lab) }

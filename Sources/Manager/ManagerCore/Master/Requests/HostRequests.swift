@@ -61,6 +61,13 @@ extension MaintenanceRequest: MasterRequest {
         return nil
     }
 
+    func delay(_ transaction: RecordTransaction) -> String? {
+        guard rebootsFrom != nil, transaction.obstacleToReboots(besides: nil) == nil else { return nil }
+        return transaction.silentHypervisor(besides: nil).map {
+            "the reboot of \(transaction.name(host)) waits: \($0)"
+        }
+    }
+
     func addsLoad(to record: PoolRecord) -> Bool {
         isOn && endingBoot == nil && !record.isInMaintenance(host)
     }
@@ -154,10 +161,6 @@ extension MaintenanceRequest: MasterRequest {
                 "\(name) gets its VMs back; \(vm.name) \(transaction.message(about: vm))"
             )
         }
-        // The next host's reboot would be refused meanwhile.
-        if let reason = transaction.silentHypervisor(besides: host) {
-            return RequestProgress(.working, "\(name) has booted, and the pool waits: \(reason)")
-        }
         return RequestProgress(.done, "\(name) has rebooted")
     }
 
@@ -221,11 +224,11 @@ extension RecordTransaction {
     /// A reason that the reboots wait out: libvirt can pause for seconds, above all around a migration.
     fileprivate func silentHypervisor(besides host: Int?) -> String? {
         let row = input.liveset.rows.first { $0 != host && targetObstacle($0) == .hypervisorDown }
-        return row.map { "\(name($0)) \(HostObstacle.hypervisorDown)" }
+        return row.map { "\(name($0)) \(HostObstacle.hypervisorDown); if this lasts, try 'virsh list' there" }
     }
 
     /// A reason that ends the reboots.
-    private func obstacleToReboots(besides host: Int?) -> String? {
+    fileprivate func obstacleToReboots(besides host: Int?) -> String? {
         for row in input.liveset.rows where row != host {
             if let reason = targetObstacle(row), reason != .hypervisorDown { return "\(name(row)) \(reason)" }
         }
@@ -242,8 +245,9 @@ extension RecordTransaction {
             guard entry.rebootsFrom != nil, entry.rebootsFrom == input.reports[entry.host]?.boot else {
                 continue
             }
-            let mayReboot = reasonNotToReboot(besides: entry.host) == nil
-            if entry.mayReboot == nil, let obstacle = obstacleToReboots(besides: entry.host) {
+            let obstacle = obstacleToReboots(besides: entry.host)
+            let mayReboot = obstacle == nil && silentHypervisor(besides: entry.host) == nil
+            if entry.mayReboot == nil, let obstacle {
                 callOffReboot(entry)
                 failSequence("\(name(entry.host)) is not rebooted: \(obstacle)")
             } else if !input.liveset.liveset.contains(entry.host), (entry.mayReboot ?? false) != mayReboot {

@@ -11,6 +11,8 @@ protocol MasterRequest: Request {
     func words(before record: PoolRecord) -> String
     /// Why the request cannot be applied; nil if it can. Its `subject` exists, unless it is a `Registration`.
     func refusal(_ transaction: RecordTransaction) -> String?
+    /// A refusal that is likely to be brief, for which a sequence waits; nil if there is none.
+    func delay(_ transaction: RecordTransaction) -> String?
     /// Whether the request asks more of the pool, so that `Admission` must check the failover plan.
     func addsLoad(to record: PoolRecord) -> Bool
     /// The answer to the operator, from the record before the change.
@@ -24,6 +26,7 @@ extension MasterRequest {
     var subject: String? { nil }
     func words(before record: PoolRecord) -> String { words }
     func refusal(_ transaction: RecordTransaction) -> String? { nil }
+    func delay(_ transaction: RecordTransaction) -> String? { nil }
     func addsLoad(to record: PoolRecord) -> Bool { false }
     func progress(_ transaction: RecordTransaction) -> RequestProgress { RequestProgress(.done, "done") }
 }

@@ -15,6 +15,12 @@ extension RunningSequence {
         }
         return RequestProgress(answer.isAccepted ? .done : .failed, answer.text)
     }
+
+    /// Why the present step does not begin yet; nil for the first step, whose refusal changes nothing.
+    fileprivate func delay(_ transaction: RecordTransaction) -> String? {
+        let waited = delayedSince.map { transaction.input.wallSeconds - $0 } ?? 0
+        return index > 0 && waited <= Self.stepSeconds ? step?.change?.delay(transaction) : nil
+    }
 }
 
 extension SequenceRequest: MasterRequest {
@@ -52,7 +58,9 @@ extension SequenceRequest: MasterRequest {
             return RequestProgress(.failed, RunningSequence.interruption)
         }
         guard transaction.isActive else { return RequestProgress(.stalled, RequestRules.whileDisabled) }
-        let text = running.begunAt == nil ? "the next step" : running.progress(of: step, transaction).message
+        let text =
+            running.begunAt == nil
+            ? running.delay(transaction) ?? "the next step" : running.progress(of: step, transaction).message
         return RequestProgress(.working, text, done: running.index, of: steps.count)
     }
 }
@@ -122,6 +130,9 @@ extension RestartDecider {
         } else if !transaction.hasHeardAllMembers {
             // Wait: after a new view, every host is ruled out for a moment.
             return
+        } else if running.delay(transaction) != nil {
+            guard running.delayedSince == nil else { return }
+            running.delayedSince = now
         } else if step.addressee == .master, let refusal = answer(step, &transaction) {
             running.finishStep(RequestProgress(.failed, refusal))
         } else {
