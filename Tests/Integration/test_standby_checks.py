@@ -194,6 +194,21 @@ def test_a_standby_that_can_start_no_domain(pool):
     finds(guest, 40)
 
 
+def test_a_standby_that_starts_domains_slowly(pool):
+    """A VM may take 60 s to start, so the test domain may too. QEMU's delay stands for a host under load."""
+    installed, wrapper, log = shutil.which("qemu-system-x86_64"), pool.shared / "slow-qemu", pool.shared / "starts"
+    # QEMU finds its modules relative to its own path, so it stays in its directory.
+    pool.inside("lab2", "mount", "--bind", installed, program := shutil.which("qemu-system-i386"))
+    log.touch()
+    log.chmod(0o666)
+    wrapper.write_text(f'#!/bin/sh\ncase "$*" in *holdfast-test-vm*) sleep 36; echo started >>{log} ;; esac\nexec {program} "$@"\n')
+    wrapper.chmod(0o755)
+    pool.inside("lab2", "mount", "--bind", wrapper, installed)
+    guest = at_work(Guest(pool, "crm"))
+    within(90, "the slow start goes on", log.read_text)
+    finds(guest, 20)
+
+
 class TwoMounts(EmptyPool):
     """It has a second mount of the shared file system."""
 

@@ -70,3 +70,25 @@ func testDomainFailures() {
     }
     #expect(results == [.passed, .passed, .passed, .passed, failure, .passed])
 }
+
+@Test("the test domain may take as long as a VM, and a stuck start is reported as such")
+func slowTestDomain() {
+    var (test, now) = (TestDomain(), MonotonicInstant(nanoseconds: 0))
+    func start(taking seconds: Double, _ result: CheckResult?) -> Bool {
+        let begun = now
+        test.begin(now: begun)
+        now = begun + .seconds(seconds)
+        let isStuck = test.isStuck(now: now) { nil }
+        test.record(result, begun: begun, now: now)
+        return isStuck
+    }
+    #expect(!start(taking: 45, .passed))
+    #expect(test.last == DriverChecks.Dated(.passed, at: now - .seconds(45)))
+    let killed = CheckResult.failed(.cannotStartDomains(error: "QEMU unexpectedly closed the monitor"))
+    for result in [nil, killed, killed] { #expect(start(taking: 61, result)) }
+    #expect(test.last?.result.obstacle?.description.contains("nothing happened for 60 s") == true)
+    #expect(test.last?.at == now && test.dueAt <= now)
+    let isStuckBetweenStarts = test.isStuck(now: now + .seconds(100)) { nil }
+    #expect(!isStuckBetweenStarts)
+    #expect(!start(taking: 1, .passed) && test.last?.result == .passed)
+}

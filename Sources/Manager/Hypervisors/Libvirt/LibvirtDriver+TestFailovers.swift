@@ -76,9 +76,11 @@ extension LibvirtDriver {
 
     /// As `DriverChecks.testDomain`; an emulator that hangs is killed, so that its start fails.
     func lastTestDomain() -> DriverChecks.Dated? {
-        let test = testFailovers.shared.withLock { $0.test }
-        if let begun = test.begunAt, clock.now() - begun > LibvirtDriver.testFailoverLimit { killTestVM() }
-        return test.last
+        let (isStuck, last) = testFailovers.shared.withLock { shared in
+            (shared.test.isStuck(now: clock.now()) { emulator.process(of: TestVM.name) }, shared.test.last)
+        }
+        if isStuck { killTestVM() }
+        return last
     }
 
     /// Adds what test failovers, versions and drives show.

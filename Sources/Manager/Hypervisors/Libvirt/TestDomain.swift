@@ -9,8 +9,10 @@ struct TestDomain: Sendable {
     /// As `DriverChecks.testDomain`.
     private(set) var last: DriverChecks.Dated?
     var dueAt = MonotonicInstant.distantPast
-    /// When the start that is under way began.
-    var begunAt: MonotonicInstant?
+    /// The start that is under way, which may take as long as that of a VM.
+    private var progress: StartProgress?
+    /// What that start counts as, once it has stood still for too long.
+    private var hang: CheckResult?
     /// The starts in a row that have not passed.
     private var misses = 0
 
@@ -27,11 +29,30 @@ struct TestDomain: Sendable {
             ? "/system" : nil
     }
 
+    mutating func begin(now: MonotonicInstant) { (progress, hang) = (StartProgress(now: now), nil) }
+
+    /// Whether the start under way has stood still, so that its emulator must be killed.
+    mutating func isStuck(now: MonotonicInstant, process: () -> ProcessIdentity?) -> Bool {
+        progress?.look(now: now, process: process)
+        if let progress, now - progress.at > progress.limit {
+            let error = "libvirt did not create the test domain, and nothing happened for \(progress.limit)"
+            hang = .failed(.cannotStartDomains(error: error))
+        }
+        return hang != nil
+    }
+
+    /// Ends the start under way; `result` is nil if libvirtd has gone away, which is reported by itself.
+    ///
     /// A start that has not passed counts only if the next one, a second later, does not pass either.
-    mutating func record(_ result: CheckResult, begun: MonotonicInstant, now: MonotonicInstant) {
+    mutating func record(_ result: CheckResult?, begun: MonotonicInstant, now: MonotonicInstant) {
+        defer { (progress, hang) = (nil, nil) }
+        // After the kill, libvirt's message would blame QEMU.
+        guard let result = result.map({ hang ?? $0 }) else { return }
         misses = result == .passed ? 0 : misses + 1
-        if misses != 1 { last = DriverChecks.Dated(result, at: begun) }
-        dueAt = misses == 0 ? begun + CheckTimes.testDomainInterval : now + .seconds(misses == 1 ? 1 : 20)
+        // Date a failure from its end, or that of a stuck start would be overdue at once.
+        if misses != 1 { last = DriverChecks.Dated(result, at: misses == 0 ? begun : now) }
+        let interval = misses == 0 ? CheckTimes.testDomainInterval : .seconds(20)
+        dueAt = misses == 1 ? now + .seconds(1) : begun + interval
     }
 
     /// The domain's XML; `consoles` are types such as `vnc`, whose certificates QEMU then loads.

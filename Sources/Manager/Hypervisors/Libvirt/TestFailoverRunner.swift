@@ -155,13 +155,9 @@ final class TestFailoverRunner: Sendable {
             return .seconds(1)
         }
         tested = tree
-        shared.withLock { $0.test.begunAt = begun }
+        shared.withLock { $0.test.begin(now: begun) }
         let (result, now) = (startTestDomain(tree, connection), clock.now())
-        shared.withLock { shared in
-            shared.test.begunAt = nil
-            // A libvirtd that is away is reported by itself.
-            if connection.isAlive { shared.test.record(result, begun: begun, now: now) }
-        }
+        shared.withLock { $0.test.record(connection.isAlive ? result : nil, begun: begun, now: now) }
         return .milliseconds(200)
     }
 
