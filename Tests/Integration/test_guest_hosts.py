@@ -11,18 +11,12 @@ from lab.pool import EmptyPool
 pytestmark = pytest.mark.pool(kind=EmptyPool)
 
 
-def restart_libvirtd(pool, host):
-    old = pool.pid(host, "libvirtd")
-    run("kill", "-KILL", old)
-    within(60, "libvirtd is back", lambda: pool.pid(host, "libvirtd") != old and pool.virsh(host, "uri"))
-
-
 def test_hung_creation(pool):
     """libvirt has received a start and hangs in it. The order leaves that host, whose other guests run on."""
     hook = pool.root / "lab3/libvirt/etc/hooks/qemu"
     hook.write_text('#!/bin/sh\n[ "$1 $2" != "stuck prepare" ] || exec sleep 1000\n')
     hook.chmod(0o755)
-    restart_libvirtd(pool, "lab3")
+    pool.restart_libvirtd("lab3")
     pool.wait_until_whole()
     other, guest = FileGuest(pool, "other").start("lab3"), FileGuest(pool, "stuck").without_locks()
     emulator = other.emulators()

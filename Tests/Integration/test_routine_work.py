@@ -10,7 +10,6 @@ from lab import happens, run, within
 from lab.guest import FileGuest, Guest, LocalGuest
 from lab.linux import linux_kernel, make_initrd
 from lab.site import Site
-from test_guest_hosts import restart_libvirtd
 from test_reboots import cycle, is_told_to_reboot
 
 pytestmark = pytest.mark.pool(kind=Site, hosts=2)
@@ -137,7 +136,7 @@ def test_hosts_that_differ(pool):
     assert not differences()
     pool.inside("lab2", "mount", "--bind", "/usr/share/zoneinfo/Europe/Berlin", "/etc/localtime")
     pool.inside("lab2", "sh", "-c", """printf 'user = "+64100"\\ngroup = "+64100"\\n' >>/etc/libvirt/qemu.conf""")
-    restart_libvirtd(pool, "lab2")
+    pool.restart_libvirtd("lab2")
     within(60, "both differences are found", lambda: differences() == {"mixed-time-zones", "mixed-emulator-users"})
     assert "UTC+1/UTC+2" in pool.show("pool", "check").stdout
     refusal = pool.show("vm", "migrate", "db")

@@ -209,6 +209,18 @@ def test_a_standby_that_starts_domains_slowly(pool):
     finds(guest, 20)
 
 
+def test_protect_waits_while_the_test_domain_blocks_libvirt(pool):
+    """libvirt lists no domain while it prepares one. The hook's delay stands for a host under load."""
+    hook = pool.root / "lab2/libvirt/etc/hooks/qemu"
+    hook.write_text('#!/bin/sh\n[ "$1 $2" != "holdfast-test-vm prepare" ] || ! mkdir "$0.done" || sleep 25\n')
+    hook.chmod(0o755)
+    pool.restart_libvirtd("lab2")
+    pool.wait_until_whole()
+    pool.virsh("lab1", "start", Guest(pool, "crm").define("lab1").uuid)
+    assert "crm is protected" in pool.holdfast("vm", "protect", "crm").stdout
+    assert "(it does not answer)" in pool.log("lab2", "holdfast-manager")
+
+
 class TwoMounts(EmptyPool):
     """It has a second mount of the shared file system."""
 

@@ -98,6 +98,11 @@ class LibvirtLab(Lab):
         print(f"{time.strftime('%T')} {host}: virsh", *words, f"-> {result.returncode} {result.stdout.strip()}", flush=True)
         return result.returncode == 0
 
+    def restart_libvirtd(self, host):
+        old = self.pid(host, "libvirtd")
+        run("kill", "-KILL", old)
+        within(60, "libvirtd is back", lambda: self.pid(host, "libvirtd") != old and self.virsh(host, "uri"))
+
     def protect(self, *guests):
         """Exit status 3 says that no other host could start one of them, which many cases intend."""
         result = self.holdfast("vm", "protect", *(guest.uuid for guest in guests), check=False)

@@ -113,6 +113,17 @@ extension RequestCommand {
     }
 }
 
+extension StandbyRow {
+    /// Whether no check has failed for good, and one is under way.
+    ///
+    /// A libvirt that does not answer counts as under way, because a slow start of the test domain blocks it.
+    fileprivate var mayStillPass: Bool {
+        let open = [UnknownCause.pending.reason, HostObstacle.hypervisorDown.reason]
+        let settled = checks.filter { $0.reason.map(open.contains) != true }
+        return settled.count < checks.count && !settled.contains { $0.result == .failed }
+    }
+}
+
 struct VMProtect: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "protect",
@@ -244,10 +255,12 @@ struct VMProtect: RequestCommand {
             }
             // A VM has a verdict only once the master has seen it run.
             if vms.contains(where: { $0.protection == nil }), elapsed < .seconds(5) { continue }
-            guard let open = vms.first(where: { $0.protection == .unverified }) else { return }
+            let open = vms.first { $0.protection == .unverified } ?? vms.first { $0.protection == .atRisk }
+            guard let open else { return }
             let report = try connection.ask(.manager, VMWhyCommand(vm: open.name))
-            let reasons = report.standbys.flatMap(\.checks).map(\.reason)
-            if report.vm.protection == .unverified, !reasons.contains(UnknownCause.pending.reason) { return }
+            if report.vm.protection == open.protection, !report.standbys.contains(where: \.mayStillPass) {
+                return
+            }
         }
     }
 
